@@ -2,6 +2,7 @@ package io.mirach.server.store;
 
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LayerRecord;
@@ -103,6 +104,7 @@ record CleanerMoves(ChunkStore store, ColumnFamily family, KeptSegments segments
     }
 
     private void storeAsValues(List<PlacedBlock> part, ByteBuf data) {
+        Scheduler.preemptionPoint();
         try (ChunkBatch batch = store.begin()) {
             for (PlacedBlock each : part) {
                 if (batch.isStillThere(each)) {
@@ -115,6 +117,7 @@ record CleanerMoves(ChunkStore store, ColumnFamily family, KeptSegments segments
     }
 
     private void refer(List<PlacedBlock> part, long segment, long offset) {
+        Scheduler.preemptionPoint();
         try (ChunkBatch batch = store.begin()) {
             for (PlacedBlock each : part) {
                 if (batch.isStillThere(each)) {

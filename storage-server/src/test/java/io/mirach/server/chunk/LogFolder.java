@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** The files of a replica's log, as far as a state machine gets to know them. */
-final class LogFolder {
+public final class LogFolder {
     private static final int SEGMENT_BYTES = 200 << 10;
     // Of some entries a majority has it on disk before this replica does.
     private static final int UNFLUSHED_EACH = 7;
@@ -31,10 +31,16 @@ final class LogFolder {
     }
 
     private final Path folder;
+    private final int segmentBytes;
     private final Map<Long, Place> places = new TreeMap<>();
     private long segment = -1;
 
     LogFolder(Path storageDir) {
+        this(storageDir, SEGMENT_BYTES);
+    }
+
+    public LogFolder(Path storageDir, int segmentBytes) {
+        this.segmentBytes = segmentBytes;
         // As deep as a real log: recycled segments go two folders up.
         this.folder = storageDir.resolve("group/current");
         try {
@@ -45,7 +51,7 @@ final class LogFolder {
     }
 
     /** Writes an entry, unless it is there already. */
-    Optional<EntryPlace> put(LogPosition position, List<byte[]> commands) {
+    public Optional<EntryPlace> put(LogPosition position, List<byte[]> commands) {
         Place place = places.get(position.index());
         if (place == null) {
             try {
@@ -59,8 +65,8 @@ final class LogFolder {
     }
 
     private Place append(long index, List<byte[]> commands) throws IOException {
-        if (segment >= 0 && Files.size(open()) >= SEGMENT_BYTES) {
-            Files.move(open(), folder.resolve("log_" + segment + "-" + (index - 1)));
+        if (segment >= 0 && Files.size(open()) >= segmentBytes) {
+            Files.move(open(), folder.resolve("log_" + segment + "-" + end(segment)));
             segment = -1;
         }
         if (segment < 0) {
@@ -80,7 +86,7 @@ final class LogFolder {
     }
 
     /** Drops the closed segments that nobody replays. */
-    void purge(long durableIndex) {
+    public void purge(long durableIndex) {
         Iterator<Map.Entry<Long, Place>> entries = places.entrySet().iterator();
         while (entries.hasNext()) {
             Map.Entry<Long, Place> oldest = entries.next();
@@ -102,6 +108,18 @@ final class LogFolder {
         }
     }
 
+    /** Drops all segments, as a log that begins anew does. */
+    public void clear() {
+        purge(Long.MAX_VALUE);
+        try {
+            Files.deleteIfExists(open());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        places.clear();
+        segment = -1;
+    }
+
     private long end(long number) {
         return places.entrySet().stream()
                 .filter(entry -> entry.getValue().segment().number() == number)
@@ -110,7 +128,7 @@ final class LogFolder {
                 .orElseThrow();
     }
 
-    List<LogSegment> segments() {
+    public List<LogSegment> segments() {
         return places.values().stream().map(Place::segment).distinct().toList();
     }
 

@@ -25,6 +25,7 @@ import io.mirach.server.node.forming.NodeSecurity;
 import io.mirach.server.simulation.Simulation;
 import io.mirach.server.simulation.world.FakeRaft;
 import io.mirach.server.simulation.world.Network;
+import io.mirach.server.simulation.world.SimulatedDisk;
 import io.mirach.server.simulation.world.SimulatedProcess;
 import io.mirach.server.simulation.world.SimulatedThread;
 import io.mirach.server.simulation.world.World;
@@ -64,6 +65,7 @@ public final class SimulatedNode {
     private final NodeConfig config;
     private final Optional<Path> stateDir;
     private final Map<UUID, Path> disks = new LinkedHashMap<>();
+    private final Map<Path, SimulatedDisk> devices;
     private final Set<Path> toWipe = new HashSet<>();
     private SimulatedProcess process;
     private NodeIdentity identity;
@@ -75,8 +77,10 @@ public final class SimulatedNode {
             Network network,
             FakeRaft raft,
             int number,
-            List<Path> dirs,
+            Map<Path, SimulatedDisk> devices,
             Optional<Path> stateDir) {
+        List<Path> dirs = List.copyOf(devices.keySet());
+        this.devices = devices;
         this.stateDir = stateDir;
         this.world = world;
         this.network = network;
@@ -129,6 +133,10 @@ public final class SimulatedNode {
     /** The data dirs that were not lost. */
     public List<UUID> disks() {
         return List.copyOf(disks.keySet());
+    }
+
+    public SimulatedDisk diskOf(UUID dataDir) {
+        return devices.get(disks.get(dataDir));
     }
 
     public boolean serves() {
@@ -260,7 +268,7 @@ public final class SimulatedNode {
         @Override
         RaftHost.Factory raft() {
             return (host, machines, leases, failures, backfills) ->
-                    raft.start(host.peerId(), machines, failures, backfills);
+                    raft.start(host, diskOf(host.peerId()), machines, leases, failures, backfills);
         }
 
         @Override

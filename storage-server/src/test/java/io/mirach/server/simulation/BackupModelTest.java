@@ -15,19 +15,14 @@ class BackupModelTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void restoresAndPromotionsGiveWhatWasAskedFor(@TempDir Path folder) throws Exception {
-        String printed = SimulationTest.simulate(folder, List.of("--backups", "1-" + SEEDS, "1"));
+        // Seed 0 has the fixed failovers. A JVM costs as much as several seeds, so all share one.
+        String printed = SimulationTest.simulate(folder, List.of("--backups", "0-" + SEEDS, "1"));
 
         List<String> traces = SimulationTest.tracesIn(printed);
-        assertThat(traces).as("a seed repeats its run").hasSize(SEEDS + 1).endsWith(traces.get(0));
+        assertThat(traces).as("a seed repeats its run").hasSize(SEEDS + 2).endsWith(traces.get(1));
         assertThat(printed.substring(printed.indexOf("steps that succeeded")))
                 .as("each kind of step succeeds repeatedly")
                 .contains("promote lossless=", "fail back=", "retire key version=", "revert=")
                 .doesNotContainPattern("=[01]\\b");
-    }
-
-    @Test
-    void failoversSayWhatTheyMayHaveLost(@TempDir Path folder) throws Exception {
-        assertThat(SimulationTest.simulate(folder, List.of("--backups", "0")))
-                .contains("seed 0 passed");
     }
 }

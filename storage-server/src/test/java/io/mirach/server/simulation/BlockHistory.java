@@ -2,6 +2,7 @@ package io.mirach.server.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
@@ -18,11 +19,20 @@ final class BlockHistory {
         private final long begin;
         private long end = OPEN;
         private boolean certain;
+        private BooleanSupplier excuses = () -> false;
 
         private Write(String what, LongPredicate leaves, long begin) {
             this.what = what;
             this.leaves = leaves;
             this.begin = begin;
+        }
+
+        /**
+         * While that holds, it stands for a loss: it may have left any of the block's past values.
+         */
+        Write excusing(BooleanSupplier isLoss) {
+            excuses = isLoss;
+            return this;
         }
 
         void acknowledged(long time) {
@@ -57,6 +67,11 @@ final class BlockHistory {
         return !sources(value, from, until).isEmpty();
     }
 
+    /** Whether a loss lets the block have old values at some moment between two times. */
+    boolean isExcused(long from, long until) {
+        return candidates(from, until).stream().anyMatch(write -> write.excuses.getAsBoolean());
+    }
+
     /** Checks a read. Later reads must not go back behind it. */
     boolean read(long value, long from, long until) {
         List<Write> sources = sources(value, from, until);
@@ -68,19 +83,25 @@ final class BlockHistory {
     }
 
     private List<Write> sources(long value, long from, long until) {
-        long overwritten =
-                writes.stream()
-                        .filter(write -> write.certain && write.end < from)
-                        .mapToLong(write -> write.begin)
-                        .max()
-                        .orElse(0);
-        return writes.stream()
-                .filter(
-                        write ->
-                                write.begin < until
-                                        && write.end >= overwritten
-                                        && write.leaves.test(value))
-                .toList();
+        List<Write> sources = candidates(from, until);
+        sources.removeIf(write -> !write.leaves.test(value));
+        return sources;
+    }
+
+    private List<Write> candidates(long from, long until) {
+        long overwritten = 0;
+        for (Write write : writes) {
+            if (write.certain && write.end < from) {
+                overwritten = Math.max(overwritten, write.begin);
+            }
+        }
+        List<Write> candidates = new ArrayList<>();
+        for (Write write : writes) {
+            if (write.begin < until && write.end >= overwritten) {
+                candidates.add(write);
+            }
+        }
+        return candidates;
     }
 
     @Override

@@ -21,26 +21,28 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /** A real client that attaches volumes, and checks all that it reads. */
 final class Guest {
-    private static final Set<ErrorCode> ENDS_OF_ACCESS =
-            Set.of(ErrorCode.FENCED, ErrorCode.NO_SUCH_VOLUME, ErrorCode.NO_SUCH_SNAPSHOT);
+    private static final int WRITES_AT_ONCE = 4;
 
     final SimulatedProcess process;
     final MirachClient client;
     private final SimulatedCluster cluster;
     private final World world;
     private final Model model;
+    // As of the last attach or open. A recovery of the meta group since then may end the access.
+    private UUID metaGroup;
 
     Guest(SimulatedCluster cluster, String name) {
         this.cluster = cluster;
@@ -73,6 +75,10 @@ final class Guest {
                     world.chance(0.5),
                     disk -> {
                         CompletableFuture<Void> other = process.start(() -> use(volume, disk));
+                        if (world.chance(0.3)) {
+                            cluster.attempt(
+                                    "overwrite " + volume.name(), () -> overwrite(volume, disk));
+                        }
                         use(volume, disk);
                         Scheduler.join(other);
                     });
@@ -86,7 +92,10 @@ final class Guest {
                     attach(
                             volume,
                             true,
-                            disk -> pairsOf(disk).forEach(pair -> read(volume, disk, pair)));
+                            disk -> {
+                                pairsOf(disk).forEach(pair -> read(volume, disk, pair, 2));
+                                read(volume, disk, Model.FIRST_HOT, Model.HOT_BLOCKS);
+                            });
             world.check(code == ErrorCode.OK, () -> volume.name() + " cannot be read: " + code);
             for (Snapshot snapshot : volume.snapshots()) {
                 world.check(
@@ -98,11 +107,39 @@ final class Guest {
         }
     }
 
+    /** Leaves the blocks of one extent far apart in the log, which is work for the defragmenter. */
+    void scatter() {
+        existing().stream()
+                .findFirst()
+                .ifPresent(
+                        volume ->
+                                attach(
+                                        volume,
+                                        true,
+                                        disk -> {
+                                            for (int block = 0;
+                                                    block < Model.HOT_BLOCKS / 2;
+                                                    block++) {
+                                                // The rest of the extent comes in between, and is
+                                                // then overwritten.
+                                                await(
+                                                        volume,
+                                                        disk,
+                                                        write(
+                                                                volume,
+                                                                disk,
+                                                                Model.FIRST_HOT + block,
+                                                                Model.HOT_BLOCKS / 2 - block));
+                                            }
+                                        }));
+    }
+
     private List<Volume> existing() {
         return cluster.map().volumes().values().stream().filter(Volume::exists).toList();
     }
 
     private ErrorCode attach(Volume volume, boolean force, Consumer<AttachedVolume> work) {
+        metaGroup = cluster.map().metaGroupId();
         return cluster.attempt(
                 "attach " + volume.name(),
                 () -> {
@@ -130,9 +167,17 @@ final class Guest {
                             (reads ? "read " : "write ") + volume.name() + " at " + pair,
                             () -> {
                                 if (reads) {
-                                    read(volume, disk, pair);
+                                    read(volume, disk, pair, 2);
                                 } else {
-                                    write(volume, disk, pair);
+                                    int count = world.random().nextInt(1, 3);
+                                    await(
+                                            volume,
+                                            disk,
+                                            write(
+                                                    volume,
+                                                    disk,
+                                                    pair + world.random().nextInt(3 - count),
+                                                    count));
                                 }
                             });
             if (code != ErrorCode.OK) {
@@ -157,83 +202,136 @@ final class Guest {
         return (long) block * Block.BYTES;
     }
 
-    private void write(Volume volume, AttachedVolume disk, int pair) {
+    /** Leaves the hot blocks scattered over segments, among garbage. */
+    private void overwrite(Volume volume, AttachedVolume disk) {
+        for (int rounds = world.random().nextInt(2, 7); rounds > 0; rounds--) {
+            List<CompletableFuture<Void>> writes = new ArrayList<>();
+            // Each in a part of its own, since the order of writes under way is open.
+            int part = Model.HOT_BLOCKS / WRITES_AT_ONCE;
+            for (int i = 0; i < WRITES_AT_ONCE; i++) {
+                int count = world.random().nextInt(1, part);
+                writes.add(
+                        write(
+                                volume,
+                                disk,
+                                Model.FIRST_HOT
+                                        + i * part
+                                        + world.random().nextInt(part - count + 1),
+                                count));
+            }
+            writes.forEach(write -> world.await(write, World.FOREVER));
+            writes.forEach(write -> await(volume, disk, write));
+        }
+        read(volume, disk, Model.FIRST_HOT, Model.HOT_BLOCKS);
+    }
+
+    private CompletableFuture<Void> write(
+            Volume volume, AttachedVolume disk, int first, int count) {
         long value = world.chance(0.15) ? BlockHistory.ZEROES : model.tick();
-        int count = world.random().nextInt(1, 3);
-        int first = pair + world.random().nextInt(3 - count);
         List<BlockHistory.Write> writes =
                 IntStream.range(first, first + count)
                         .mapToObj(block -> model.of(volume).write(disk.epoch(), block, value))
                         .toList();
-        await(
+        CompletableFuture<Void> done =
                 value == BlockHistory.ZEROES
                         ? disk.writeZeroes(offset(first), offset(count), world.chance(0.3))
-                        : disk.write(offset(first), Unpooled.wrappedBuffer(filled(value, count))));
-        writes.forEach(write -> write.acknowledged(model.tick()));
+                        : disk.write(offset(first), Unpooled.wrappedBuffer(filled(value, count)));
+        return done.thenRun(() -> writes.forEach(write -> write.acknowledged(model.tick())));
     }
 
     static byte[] filled(long value, int blocks) {
-        ByteBuffer bytes = ByteBuffer.allocate(blocks * Block.BYTES);
-        while (bytes.hasRemaining()) {
-            bytes.putLong(value);
+        byte[] bytes = new byte[blocks * Block.BYTES];
+        ByteBuffer.wrap(bytes).putLong(value);
+        for (int done = Long.BYTES; done < bytes.length; done *= 2) {
+            System.arraycopy(bytes, 0, bytes, done, Math.min(done, bytes.length - done));
         }
-        return bytes.array();
+        return bytes;
     }
 
-    private void read(Volume volume, AttachedVolume disk, int pair) {
+    private void read(Volume volume, AttachedVolume disk, int first, int count) {
         long from = model.tick();
-        readPair(disk, pair, (block, value) -> model.of(volume).read(block, value, from));
+        ByteBuf data = await(volume, disk, disk.read(offset(first), count * Block.BYTES));
+        checkBlocks(data, disk, first, (block, value) -> model.of(volume).read(block, value, from));
     }
 
     private ErrorCode readSnapshot(Volume volume, Snapshot snapshot) {
         SnapshotName name = new SnapshotName(volume.name(), snapshot.name());
+        metaGroup = cluster.map().metaGroupId();
         return cluster.attempt(
                 "read " + name,
                 () -> {
                     try (OpenSnapshot open = Scheduler.join(client.openSnapshot(name))) {
-                        Optional<Model.Frozen> content =
-                                Optional.ofNullable(model.of(volume).snapshots.get(open.id()));
-                        pairsOf(open)
-                                .forEach(
-                                        pair ->
-                                                readPair(
-                                                        open,
-                                                        pair,
-                                                        (block, value) ->
-                                                                content.ifPresent(
-                                                                        known ->
-                                                                                known.read(
-                                                                                        block,
-                                                                                        value))));
+                        pairsOf(open).forEach(pair -> read(volume, open, pair, 2));
+                        read(volume, open, Model.FIRST_HOT, Model.HOT_BLOCKS);
                     }
                 });
     }
 
-    private void readPair(VolumeIo disk, int pair, BiConsumer<Integer, Long> found) {
-        checkPair(await(disk.read(offset(pair), 2 * Block.BYTES)), disk, pair, found);
+    private void read(Volume volume, OpenSnapshot open, int first, int count) {
+        ByteBuf data =
+                await(
+                        open.read(offset(first), count * Block.BYTES),
+                        () ->
+                                cluster.map()
+                                        .volumes()
+                                        .find(volume.id())
+                                        .filter(Volume::exists)
+                                        .flatMap(now -> now.snapshot(open.id()))
+                                        .filter(Snapshot::visible)
+                                        .isEmpty());
+        checkBlocks(
+                data,
+                open,
+                first,
+                (block, value) -> model.of(volume).readSnapshot(open.id(), block, value));
     }
 
     /** Takes the data. */
-    void checkPair(ByteBuf data, VolumeIo disk, int pair, BiConsumer<Integer, Long> found) {
-        for (int block : List.of(pair, pair + 1)) {
-            long value = data.getLong(data.readerIndex());
-            world.trace("finds " + value + " in block " + block + " of " + disk.name());
-            world.check(
-                    Arrays.equals(
-                            ByteBufUtil.getBytes(data.readSlice(Block.BYTES)), filled(value, 1)),
-                    () -> "block " + block + " of " + disk.name() + " is torn");
-            found.accept(block, value);
-        }
+    void checkBlocks(ByteBuf data, VolumeIo disk, int first, BiConsumer<Integer, Long> found) {
+        IntStream.range(first, first + data.readableBytes() / Block.BYTES)
+                .forEach(
+                        block -> {
+                            long value = data.getLong(data.readerIndex());
+                            world.trace(
+                                    "finds " + value + " in block " + block + " of " + disk.name());
+                            world.check(
+                                    Arrays.equals(
+                                            ByteBufUtil.getBytes(data.readSlice(Block.BYTES)),
+                                            filled(value, 1)),
+                                    () -> "block " + block + " of " + disk.name() + " is torn");
+                            found.accept(block, value);
+                        });
         data.release();
     }
 
-    /** I/O waits through every fault, and fails only when the access has ended. */
-    private <T> T await(CompletableFuture<T> io) {
+    private <T> T await(Volume volume, AttachedVolume disk, CompletableFuture<T> io) {
+        return await(
+                io,
+                () ->
+                        cluster.map()
+                                .accessTo(volume.id())
+                                .held()
+                                .noneMatch(held -> held.epoch().equals(disk.epoch())));
+    }
+
+    /**
+     * I/O waits through every fault. It fails only if a disk is full, or the access has ended in
+     * the committed map.
+     */
+    private <T> T await(CompletableFuture<T> io, BooleanSupplier accessHasEnded) {
         try {
             return Scheduler.join(io);
         } catch (CompletionException e) {
-            if (!ENDS_OF_ACCESS.contains(FutureFailure.named(e).code())) {
-                world.fail(new AssertionError("a guest got an I/O error", e));
+            boolean hasCause =
+                    switch (FutureFailure.named(e).code()) {
+                        case FENCED, NO_SUCH_VOLUME, NO_SUCH_SNAPSHOT ->
+                                accessHasEnded.getAsBoolean()
+                                        || !cluster.map().metaGroupId().equals(metaGroup);
+                        case NO_SPACE -> cluster.disks.wereFilledLately();
+                        default -> false;
+                    };
+            if (!hasCause) {
+                world.fail(new AssertionError("a guest got an I/O error without a cause", e));
             }
             throw e;
         }

@@ -6,12 +6,14 @@ import io.mirach.model.Epoch;
 import io.mirach.model.GroupRecovery;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.simulation.world.FakeGroup;
 import io.mirach.server.simulation.world.FakeRaft;
 import io.mirach.server.simulation.world.World;
 import java.util.ArrayList;
@@ -24,6 +26,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -33,12 +37,23 @@ import java.util.stream.Stream;
  */
 final class Model {
     static final long MIN_BYTES = Volume.MIN_SIZE_BYTES;
+    private static final long NEVER = -1;
+    // Other snapshots go by themselves: scheduled ones, and below level 4 those taken for a clone.
+    private static final Pattern ASKED_FOR = Pattern.compile("s\\d+");
 
     /** Guests use these blocks and the one after each: a pair spans two extents. */
     static final List<Integer> PAIRS = List.of(15, 47, 143, 239, 287, 495);
 
+    /** Guests overwrite these blocks at random, so that segments need cleaning. */
+    static final int FIRST_HOT = 64;
+
+    static final int HOT_BLOCKS = 32;
+
     private static final List<Integer> BLOCKS =
-            PAIRS.stream().flatMap(first -> Stream.of(first, first + 1)).toList();
+            Stream.concat(
+                            PAIRS.stream().flatMap(first -> Stream.of(first, first + 1)),
+                            IntStream.range(FIRST_HOT, FIRST_HOT + HOT_BLOCKS).boxed())
+                    .toList();
 
     /** The times between which a snapshot, or all of a set, was cut. */
     private static final class Cut {
@@ -54,7 +69,13 @@ final class Model {
         private final Cut cut;
         private final long id;
         private final Map<Integer, Long> seen = new TreeMap<>();
-        private final Set<Integer> lost = new HashSet<>();
+        // By block, until when a recovery may have put one of its past values there.
+        private final Map<Integer, Long> lostUntil = new HashMap<>();
+        // What was read of those since. It must not change again.
+        private final Map<Integer, Long> seenSinceLoss = new HashMap<>();
+        // The last entries of the meta group and of the placement groups when it was sealed.
+        private long sealedAtIndex = Long.MAX_VALUE;
+        private final Map<PlacementGroupId, Long> sealedAtIndexOf = new HashMap<>();
         private boolean promised;
 
         private Frozen(Content volume, Cut cut, long id) {
@@ -65,19 +86,43 @@ final class Model {
         }
 
         private boolean allows(int block, long value) {
-            return volume.unknown
-                    || lost.contains(block)
+            return volume.had(block, value, lostUntil.getOrDefault(block, NEVER))
                     || (seen.getOrDefault(block, value) == value
                             && volume.history(block).allows(value, cut.from, cut.until));
         }
 
-        void read(int block, long value) {
+        private void lose(int block, long until) {
+            lostUntil.merge(block, until, Math::max);
+            seenSinceLoss.remove(block);
+        }
+
+        private boolean isExcused(int block) {
+            return lostUntil.containsKey(block)
+                    || (!seen.containsKey(block)
+                            && volume.history(block).isExcused(cut.from, cut.until));
+        }
+
+        private void read(int block, long value) {
+            tally.read(
+                    isExcused(block)
+                            && !seenSinceLoss.containsKey(block)
+                            && volume.wasWritten(block));
             check(block, value);
-            if (!volume.unknown && !lost.contains(block)) {
+            if (lostUntil.containsKey(block)) {
+                long first = seenSinceLoss.computeIfAbsent(block, any -> value);
+                world.check(
+                        first == value,
+                        () ->
+                                "block %d of snapshot %d has changed from %d to %d"
+                                        .formatted(block, id, first, value));
+            } else {
                 seen.put(block, value);
                 // With this write, the cut has all that were acknowledged before it began.
-                cut.from = Math.max(cut.from, Math.min(value, cut.until));
-                cut.snapshots.forEach(each -> each.seen.forEach(each::check));
+                long from = Math.min(value, cut.until);
+                if (from > cut.from) {
+                    cut.from = from;
+                    cut.snapshots.forEach(each -> each.seen.forEach(each::check));
+                }
             }
         }
 
@@ -112,35 +157,77 @@ final class Model {
         private boolean promised;
         // A recovery of the meta group lost or took back an order for it.
         private boolean unknown;
+        // The cluster has not yet made up for those orders, so the model cannot follow them.
+        private boolean unsettled;
+        private Optional<Content> parent = Optional.empty();
+        private final Map<Integer, Set<Long>> written = new HashMap<>();
 
         private BlockHistory history(int block) {
             return blocks.computeIfAbsent(block, any -> new BlockHistory());
         }
 
-        private void set(String what, int block, LongPredicate values) {
-            history(block).begin(what, values, tick()).acknowledged(tick());
+        private BlockHistory.Write set(String what, int block, LongPredicate values) {
+            BlockHistory.Write write = history(block).begin(what, values, tick());
+            write.acknowledged(tick());
+            return write;
+        }
+
+        /**
+         * Whether that is zeroes, or was written to the block before a time, here or in a parent.
+         */
+        private boolean had(int block, long value, long until) {
+            return value < until
+                    && (value == BlockHistory.ZEROES
+                            || written.getOrDefault(block, Set.of()).contains(value)
+                            || parent.filter(known -> known.had(block, value, until)).isPresent());
+        }
+
+        /** If not, even an excused read must find zeroes. */
+        private boolean wasWritten(int block) {
+            return written.containsKey(block)
+                    || parent.filter(known -> known.wasWritten(block)).isPresent();
+        }
+
+        private void lose(int block) {
+            long now = tick();
+            set("loss", block, value -> had(block, value, now)).excusing(() -> true);
         }
 
         private void copy(Frozen source) {
-            // Only a volume that is unknown can have a snapshot that the model lacks.
             BLOCKS.forEach(
                     block ->
-                            set(
-                                    "copy",
-                                    block,
-                                    value -> source == null || source.allows(block, value)));
+                            set("copy", block, value -> source.allows(block, value))
+                                    .excusing(() -> source.isExcused(block)));
+        }
+
+        /** Only after a recovery of the meta group can there be one that the model lacks. */
+        private Frozen snapshot(long id) {
+            if (snapshots.containsKey(id)) {
+                return snapshots.get(id);
+            }
+            world.check(unknown, () -> last.name() + " never had the snapshot " + id);
+            Frozen missed = new Frozen(this, new Cut(), id);
+            BLOCKS.forEach(block -> missed.lose(block, BlockHistory.OPEN));
+            return missed;
+        }
+
+        void readSnapshot(long id, int block, long value) {
+            snapshot(id).read(block, value);
         }
 
         BlockHistory.Write write(Epoch epoch, int block, long value) {
             BlockHistory.Write write =
                     history(block).begin("write " + value, found -> found == value, tick());
+            written.computeIfAbsent(block, any -> new HashSet<>()).add(value);
             writesByEpoch.computeIfAbsent(epoch.value(), any -> new ArrayList<>()).add(write);
             return write;
         }
 
         void read(int block, long value, long from) {
+            long until = tick();
+            tally.read(wasWritten(block) && (unsettled || history(block).isExcused(from, until)));
             world.check(
-                    history(block).read(value, from, tick()) || unknown,
+                    unsettled ? had(block, value, until) : history(block).read(value, from, until),
                     () ->
                             "block "
                                     + block
@@ -166,12 +253,14 @@ final class Model {
 
     private final World world;
     private final FakeRaft raft;
+    private final Tally tally;
     private final Map<VolumeId, Content> volumes = new TreeMap<>();
     private final Map<Long, Cut> cuts = new HashMap<>();
     private MetaState state = MetaState.EMPTY;
     private long time;
 
-    Model(World world, FakeRaft raft) {
+    Model(World world, FakeRaft raft, Tally tally) {
+        this.tally = tally;
         this.world = world;
         this.raft = raft;
     }
@@ -202,6 +291,11 @@ final class Model {
             metaRecovered(raft.group(map.metaGroupId()).orElseThrow().baseIndex());
         }
         map.volumes().values().forEach(volume -> follow(volume, index));
+        if (hasTakenStock()) {
+            map.volumes().values().stream()
+                    .filter(volume -> of(volume).unsettled && !Rest.isBusy(volume))
+                    .forEach(volume -> settle(of(volume)));
+        }
         for (PlacementGroup group : map.placementGroups().values()) {
             PlacementGroup old = before.placementGroups().getOrDefault(group.id(), group);
             if (!old.raftGroupId().equals(group.raftGroupId())) {
@@ -222,7 +316,7 @@ final class Model {
         Volume before = content.last;
         content.last = volume;
         content.changedAtIndex = index;
-        if (content.unknown) {
+        if (content.unsettled) {
             return;
         }
         for (int block : BLOCKS) {
@@ -233,7 +327,16 @@ final class Model {
         }
         if (!volume.sealing().equals(before.sealing())) {
             if (before.sealing().isPresent()) {
-                content.snapshots.get(before.sealing().get().snapshot()).cut.until = tick();
+                Frozen sealed = content.snapshots.get(before.sealing().get().snapshot());
+                sealed.cut.until = tick();
+                sealed.sealedAtIndex = index;
+                for (PlacementGroup group :
+                        state.image().orElseThrow().placementGroups().values()) {
+                    raft.group(group.raftGroupId())
+                            .filter(any -> group.state() == PlacementGroup.State.ACTIVE)
+                            .ifPresent(
+                                    log -> sealed.sealedAtIndexOf.put(group.id(), log.lastIndex()));
+                }
             }
             if (volume.sealing().isPresent()) {
                 sealing(content, volume.sealing().get());
@@ -249,14 +352,15 @@ final class Model {
                 block -> content.set("create", block, value -> value == BlockHistory.ZEROES));
         volume.origin()
                 .ifPresent(
-                        origin ->
-                                content.copy(
-                                        volumes.get(origin.volume())
-                                                .snapshots
-                                                .get(
-                                                        origin.source() == Origin.HEAD
-                                                                ? origin.snapshot()
-                                                                : origin.source())));
+                        origin -> {
+                            Content parent = volumes.get(origin.volume());
+                            content.parent = Optional.of(parent);
+                            content.copy(
+                                    parent.snapshot(
+                                            origin.source() == Origin.HEAD
+                                                    ? origin.snapshot()
+                                                    : origin.source()));
+                        });
         return content;
     }
 
@@ -269,26 +373,50 @@ final class Model {
         cut.from = tick();
         cut.until = BlockHistory.OPEN;
         content.snapshots.put(id, new Frozen(content, cut, id));
-        seal.base().ifPresent(base -> content.copy(content.snapshots.get(base.snapshot())));
+        seal.base().ifPresent(base -> content.copy(content.snapshot(base.snapshot())));
     }
 
     private void metaRecovered(long survivedIndex) {
         for (Content content : volumes.values()) {
-            content.unknown |= content.changedAtIndex > survivedIndex || Rest.isBusy(content.last);
+            boolean affected = content.changedAtIndex > survivedIndex || Rest.isBusy(content.last);
+            content.unknown |= affected;
+            content.unsettled |= affected;
             content.changedAtIndex = 0;
+            for (Frozen snapshot : content.snapshots.values()) {
+                if (affected
+                        && (snapshot.sealedAtIndex > survivedIndex
+                                || !isReady(content.last, snapshot.id))) {
+                    BLOCKS.forEach(block -> snapshot.lose(block, BlockHistory.OPEN));
+                }
+                snapshot.sealedAtIndex = 0;
+            }
         }
+    }
+
+    private static boolean isReady(Volume volume, long snapshot) {
+        return volume.snapshot(snapshot)
+                .filter(found -> found.state() == Snapshot.State.READY)
+                .isPresent();
+    }
+
+    /** A recovery takes orders back, until the groups say which have happened. */
+    boolean hasTakenStock() {
+        return state.recovery().map(MetaRecovery::stockTaken).orElse(true);
+    }
+
+    /** From now on its writes, snapshots and rollbacks are checked again. */
+    private void settle(Content content) {
+        content.unsettled = false;
+        BLOCKS.forEach(content::lose);
     }
 
     /** Only a survivor that lacks entries excuses a loss, and only in its group. */
     private void groupRecovered(PlacementGroup group) {
         GroupRecovery recovery = group.recovery().orElseThrow();
-        if (!recovery.beginsEmpty()
-                && raft.group(recovery.source())
-                        .filter(
-                                old ->
-                                        old.lastIndexOn(recovery.survivor().dataDir())
-                                                == old.lastIndex())
-                        .isPresent()) {
+        Optional<FakeGroup> old =
+                raft.group(recovery.source()).filter(any -> !recovery.beginsEmpty());
+        long survived = old.map(log -> log.lastIndexOn(recovery.survivor().dataDir())).orElse(-1L);
+        if (old.filter(log -> log.lastIndex() == survived).isPresent()) {
             return;
         }
         world.trace(group.id() + " has lost entries");
@@ -298,8 +426,14 @@ final class Model {
                         .placementGroupOfExtent(
                                 (long) block * Block.BYTES / content.last.extentBytes())
                         .equals(group.id())) {
-                    content.set("loss", block, any -> true);
-                    content.snapshots.values().forEach(snapshot -> snapshot.lost.add(block));
+                    content.lose(block);
+                    content.snapshots.values().stream()
+                            .filter(
+                                    each ->
+                                            each.sealedAtIndexOf.getOrDefault(
+                                                            group.id(), Long.MAX_VALUE)
+                                                    > survived)
+                            .forEach(each -> each.lose(block, tick()));
                 }
             }
         }
@@ -324,11 +458,11 @@ final class Model {
                                     .filter(
                                             found ->
                                                     found.state() == Snapshot.State.READY
-                                                            && !found.scheduled())
+                                                            && ASKED_FOR
+                                                                    .matcher(found.name())
+                                                                    .matches())
                                     .isPresent();
-                    // A recovery takes deletions back, until the groups say which have happened.
-                    snapshot.promised |=
-                            usable && state.recovery().map(MetaRecovery::stockTaken).orElse(true);
+                    snapshot.promised |= usable && hasTakenStock();
                     world.check(
                             usable
                                     || !snapshot.promised

@@ -171,6 +171,14 @@ final class Operator {
                 api -> api.disks().setDuty(node, dir.toString(), new DiskDutyRequest(drains)));
     }
 
+    /** Asks for the newest level, and returns whether that is in force. */
+    boolean raiseLevel() {
+        if (cluster.level().required() < ClusterLevel.NEWEST) {
+            cluster.order("raise the level", api -> api.status().raiseLevel());
+        }
+        return cluster.level().inForce() == ClusterLevel.NEWEST;
+    }
+
     /** One permanent loss. A replica of the meta group always survives. */
     void destroy() {
         FakeGroup meta = cluster.raft.group(cluster.map().metaGroupId()).orElseThrow();
@@ -186,7 +194,7 @@ final class Operator {
                                 world.oneOf(List.copyOf(cluster.map().placementGroups().values()))
                                         .raftGroupId())
                         .orElse(meta);
-        switch (world.random().nextInt(9)) {
+        switch (world.random().nextInt(12)) {
             case 0 -> loseDisk(node, world.oneOf(node.disks()));
             case 1 -> {
                 node.crash();
@@ -195,6 +203,8 @@ final class Operator {
             }
             case 2, 3 -> loseQuorum(meta, others);
             case 4, 5 -> loseQuorum(group, others);
+            case 6, 7 -> cluster.disks.damageBlocks();
+            case 8 -> cluster.disks.damageRecords(node, world.oneOf(List.of(meta, group)));
             default -> node.disks().forEach(dir -> loseDisk(node, dir));
         }
     }
@@ -246,6 +256,7 @@ final class Operator {
         }
         cluster.map().placementGroups().values().forEach(this::recover);
         cluster.map().volumes().values().forEach(this::freeForDriver);
+        cluster.disks.scrubIfDamaged();
         if (cluster.model
                 .state()
                 .recovery()
@@ -259,7 +270,9 @@ final class Operator {
         // The cluster rebuilds what one dead node held. It takes several for an outage, and waits.
         List<SimulatedNode> missed =
                 dead.stream().filter(node -> cluster.map().replicasOn(node.name()) > 0).toList();
-        if (missed.size() > 1 || (cluster.serving().size() < needed && !isRepairDue())) {
+        // A raise waits for every node.
+        boolean raises = cluster.level().inForce() < ClusterLevel.NEWEST && !dead.isEmpty();
+        if (missed.size() > 1 || raises || (cluster.serving().size() < needed && !isRepairDue())) {
             replace(world.oneOf(missed.isEmpty() ? dead : missed));
         }
         boolean tooFew = cluster.serving().stream().filter(this::takesReplicas).count() < needed;
@@ -268,7 +281,7 @@ final class Operator {
 
     /**
      * A late copy of a guest's request makes an attachment that nobody holds. A driver does not
-     * take it away, and so could neither publish nor delete the volume.
+     * take it away, and so could not delete the volume. This is the step of docs/kubernetes.md.
      */
     private void freeForDriver(Volume volume) {
         List<Attachment> attachments = cluster.map().accessTo(volume.id()).attachments();
@@ -280,7 +293,7 @@ final class Operator {
             NamedVolume named = new NamedVolume(volume.name(), IfMatch.ANY);
             cluster.order(
                     "detach " + volume.name(),
-                    api -> api.access().detach(named, new DetachRequest(true)));
+                    api -> api.access().detach(named, new DetachRequest(false)));
         }
     }
 
@@ -343,7 +356,7 @@ final class Operator {
                                     map.metaGroupId(),
                                     fresh.dataDirs().stream().map(DataDir::id).toList(),
                                     NodeAddresses.metaMembers(map),
-                                    ClusterLevel.NEWEST));
+                                    cluster.level().required()));
                 });
     }
 

@@ -29,17 +29,19 @@ final class ProductLog extends AppenderBase<ILoggingEvent> {
 
     private final World world;
     private final SimulatedScheduler scheduler;
+    private final Tally tally;
 
-    private ProductLog(World world, SimulatedScheduler scheduler) {
+    private ProductLog(World world, SimulatedScheduler scheduler, Tally tally) {
+        this.tally = tally;
         this.world = world;
         this.scheduler = scheduler;
     }
 
-    static void showIn(World world, SimulatedScheduler scheduler) {
+    static void showIn(World world, SimulatedScheduler scheduler, Tally tally) {
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         root.getLoggerContext().reset();
         root.setLevel(Level.INFO);
-        ProductLog log = new ProductLog(world, scheduler);
+        ProductLog log = new ProductLog(world, scheduler, tally);
         log.start();
         root.addAppender(log);
     }
@@ -49,6 +51,7 @@ final class ProductLog extends AppenderBase<ILoggingEvent> {
         if (scheduler.isAfterCrash()) {
             return;
         }
+        tally.logged(event.getFormattedMessage());
         world.remark(event.getLevel() + " " + event.getFormattedMessage());
         if (event.getThrowableProxy() instanceof ThrowableProxy proxy) {
             Throwable cause = FutureFailure.cause(proxy.getThrowable());

@@ -1,6 +1,8 @@
 package io.mirach.server.simulation;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.LayerId;
 import io.mirach.model.Layout;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.Origin;
@@ -21,8 +23,11 @@ import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.node.SimulatedNode;
+import io.mirach.server.simulation.world.World;
+import io.mirach.server.store.copy.SimulatedExports;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.copy.StatePage;
+import io.mirach.server.store.failure.DamagedBlockException;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -77,7 +82,12 @@ final class Rest {
                     "a node lacks the newest trust",
                     node.name());
             require(
-                    cluster.model.state().events().valueOf("node/" + node.name()).equals("UP"),
+                    cluster.level().inForce() < ClusterLevel.EVENTS
+                            || cluster.model
+                                    .state()
+                                    .events()
+                                    .valueOf("node/" + node.name())
+                                    .equals("UP"),
                     "the event history does not show a node as up",
                     node.name());
             NodeDuty duty = map.nodes().get(node.name()).duty();
@@ -115,6 +125,7 @@ final class Rest {
                     "an admission is under way",
                     volume.name());
         }
+        require(!cluster.disks.haveDamage(), "blocks are still damaged", "on some disk");
         if (unfinished.isEmpty()) {
             map.placementGroups().values().forEach(this::compareWithMap);
         }
@@ -196,19 +207,36 @@ final class Rest {
                         group ->
                                 cluster.world.check(
                                         machines(cluster, group).stream()
-                                                        .map(Rest::content)
+                                                        .map(
+                                                                machine ->
+                                                                        content(
+                                                                                cluster.world,
+                                                                                machine))
                                                         .distinct()
                                                         .count()
                                                 == 1,
                                         () -> "the replicas of " + group + " differ"));
     }
 
-    private static Object content(ReplicatedStateMachine<?> machine) {
+    /**
+     * @throws DamagedBlockException if it has one
+     */
+    static Object content(World world, ReplicatedStateMachine<?> machine) {
         if (machine instanceof MetadataStateMachine meta) {
             return meta.export().state();
         }
         CRC32C digest = new CRC32C();
-        try (StateExport state = ((ChunkStateMachine) machine).export()) {
+        ChunkStateMachine chunks = (ChunkStateMachine) machine;
+        try (StateExport state = chunks.export()) {
+            for (long layer : SimulatedExports.layersWithPlaces(state)) {
+                world.check(
+                        chunks.hasLayer(new LayerId(layer)),
+                        () ->
+                                "the deleted layer "
+                                        + layer
+                                        + " has blocks in segments of "
+                                        + chunks.groupId());
+            }
             byte[] from = new byte[0];
             do {
                 StatePage page = state.read(from, -1, 1 << 20, ByteBufAllocator.DEFAULT);

@@ -1,5 +1,6 @@
 package io.mirach.server.simulation;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.simulation.world.SimulatedProcess;
 import io.mirach.server.simulation.world.World;
@@ -19,6 +20,8 @@ import java.util.function.BooleanSupplier;
 final class Scenario {
     private static final int STORMS = 2;
     private static final long CALM_NANOS = 240 * World.SECOND;
+    // An idle disk defragments once a minute.
+    private static final long IDLE_NANOS = 65 * World.SECOND;
 
     private final SimulatedCluster cluster;
     private final World world;
@@ -35,11 +38,15 @@ final class Scenario {
         this.owner = new VolumeOwner(cluster, cluster::order, any -> true);
     }
 
-    void run(Path folder, boolean hasSharers) {
+    /**
+     * @param isOld whether the cluster begins at an older level, and is raised in the first storm
+     */
+    void run(Path folder, boolean hasSharers, boolean isOld) {
         world.after(
                 (STORMS + 5) * CALM_NANOS,
                 () -> world.fail(new AssertionError("an order of the operator never ends")));
-        cluster.form(folder);
+        cluster.form(
+                folder, isOld ? world.random().nextInt(ClusterLevel.NEWEST) : ClusterLevel.NEWEST);
         awaitRest(() -> true);
         List<Guest> guests = List.of(new Guest(cluster, "g1"), new Guest(cluster, "g2"));
         SimulatedProcess owners = new SimulatedProcess(world, "owner");
@@ -64,11 +71,18 @@ final class Scenario {
             users.forEach((name, step) -> work(name, owners, step));
             storm(clients.stream().map(guest -> guest.process).toList());
             storming = false;
-            awaitRest(() -> true);
+            cluster.disks.freeAll();
+            awaitRest(operator::raiseLevel);
+            cluster.disks.checkpointRepairs();
         }
         awaitRest(cluster.network::isCalm);
         driver.ifPresent(Driver::removeGateway);
         owner.cloneKeptSnapshots();
+        if (!cluster.hasTenants && !hasSharers && !isOld) {
+            workers.put("the last writer", guests.get(0).process.start(guests.get(0)::scatter));
+            world.pause(IDLE_NANOS);
+            awaitRest(() -> true);
+        }
         workers.put("the last reader", guests.get(0).process.start(guests.get(0)::readAll));
         awaitRest(() -> true);
         awaitRest(
@@ -118,10 +132,18 @@ final class Scenario {
         cluster.network.storm(world.oneOf(List.of(0.002, 0.01, 0.04)));
         int changeAt = world.random().nextInt(6);
         int lossAt = world.random().nextInt(4, 7);
+        int raiseFrom = world.random().nextInt(6);
+        int fillAt = world.chance(0.5) ? world.random().nextInt(4) : -1;
         for (int step = 0; step < 7; step++) {
             world.pause(world.random().nextLong(3 * World.SECOND));
             if (step == changeAt) {
                 operator.change();
+            }
+            if (step >= raiseFrom) {
+                operator.raiseLevel();
+            }
+            if (step == fillAt) {
+                cluster.disks.fillSome();
             }
             if (step == lossAt) {
                 operator.destroy();

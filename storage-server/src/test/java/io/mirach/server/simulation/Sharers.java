@@ -282,7 +282,7 @@ final class Sharers {
         long from = model.tick();
         int pair = Model.PAIRS.get(0);
         host.gateway()
-                .checkPair(
+                .checkBlocks(
                         at(
                                 host.gateway(),
                                 () -> host.disk().read((long) pair * Block.BYTES, 2 * Block.BYTES)),

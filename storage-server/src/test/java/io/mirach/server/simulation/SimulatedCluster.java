@@ -2,6 +2,7 @@ package io.mirach.server.simulation;
 
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
@@ -39,7 +40,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionException;
 
 /** The nodes of one seed, and the way to their API. */
-final class SimulatedCluster {
+final class SimulatedCluster implements FakeRaft.Observer {
     interface Order {
         void give(SimulatedApi api) throws InterruptedException;
     }
@@ -51,21 +52,38 @@ final class SimulatedCluster {
     final Isolation isolation;
     final boolean hasTenants;
     final List<SimulatedNode> nodes = new ArrayList<>();
-    private final Set<String> commandsSeen;
+    final Disks disks;
+    private final Tally tally;
     private int names;
     private String folderName = "";
 
-    SimulatedCluster(World world, boolean hasTenants, Set<String> commandsSeen) {
+    SimulatedCluster(World world, boolean hasTenants, Tally tally) {
         this.hasTenants = hasTenants;
         this.isolation = new Isolation(world);
         this.world = world;
-        this.commandsSeen = commandsSeen;
+        this.tally = tally;
+        this.disks = new Disks(this);
         this.network = new Network(world);
-        this.raft = new FakeRaft(world, network, this::applied);
-        this.model = new Model(world, raft);
+        this.raft = new FakeRaft(world, network, this);
+        this.model = new Model(world, raft, tally);
     }
 
-    private void applied(
+    @Override
+    public void proposedPastExhaustedDisk(ReplicatedStateMachine<?> machine, ByteBuf command) {
+        if (machine instanceof ChunkStateMachine chunks) {
+            String name = SimulatedChunks.nameOf(command);
+            world.check(
+                    !Set.of("MergeLayers", "CopyParents").contains(name),
+                    () ->
+                            name
+                                    + " copies blocks in "
+                                    + chunks.groupId()
+                                    + ", though a follower has no space");
+        }
+    }
+
+    @Override
+    public void applied(
             ReplicatedStateMachine<?> machine, List<ByteBuf> commands, List<?> replies) {
         for (int i = 0; i < commands.size(); i++) {
             ByteBuf command = commands.get(i);
@@ -77,7 +95,7 @@ final class SimulatedCluster {
                 shown = shown.replace(folderName, "");
                 world.trace("applies " + shown + ": " + reply.code());
                 if (reply.code() == ErrorCode.OK) {
-                    Commands.namesIn(json).forEach(commandsSeen::add);
+                    Commands.namesIn(json).forEach(tally.commands::add);
                 }
             } else {
                 String name = SimulatedChunks.nameOf(command);
@@ -90,7 +108,7 @@ final class SimulatedCluster {
                                 + ((ChunkStateMachine) machine).groupId()
                                 + ": "
                                 + replies.get(i));
-                commandsSeen.add(name);
+                tally.commands.add(name);
             }
         }
         if (machine instanceof MetadataStateMachine meta) {
@@ -107,7 +125,7 @@ final class SimulatedCluster {
         }
     }
 
-    void form(Path folder) {
+    void form(Path folder, int level) {
         folderName = folder.toString();
         int count = world.random().nextInt(4, 8);
         for (int number = 1; number <= count; number++) {
@@ -119,11 +137,11 @@ final class SimulatedCluster {
                             network,
                             raft,
                             number,
-                            dirs.subList(0, number <= 2 ? 2 : 1),
+                            disks.add(dirs.subList(0, number <= 2 ? 2 : 1)),
                             Optional.of(folder.resolve("n" + number)).filter(any -> hasTenants)));
         }
         nodes.forEach(SimulatedNode::start);
-        SimulatedInit.form(nodes, world.random().nextInt(2, 4));
+        SimulatedInit.form(nodes, world.random().nextInt(2, 4), level);
     }
 
     String newName(String prefix) {
@@ -166,6 +184,10 @@ final class SimulatedCluster {
     /** The newest committed map. */
     ClusterImage map() {
         return model.state().image().orElseThrow();
+    }
+
+    ClusterLevel level() {
+        return model.state().level();
     }
 
     List<SimulatedNode> serving() {

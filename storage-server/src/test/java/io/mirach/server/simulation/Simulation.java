@@ -9,7 +9,6 @@ import io.mirach.server.simulation.world.World;
 import io.mirach.server.store.space.FileStores;
 import java.io.File;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,9 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
@@ -41,7 +38,7 @@ public final class Simulation {
     private Simulation() {}
 
     public static void main(String[] arguments) throws Exception {
-        fixOrderOfCollections();
+        SteadyJdk.install();
         List<String> words = new ArrayList<>(List.of(arguments));
         boolean traces = words.remove("--trace");
         boolean backups = words.remove("--backups");
@@ -53,20 +50,26 @@ public final class Simulation {
             System.err.println("usage: ops/simulate [--backups] [--trace] SEED|FIRST-LAST...");
             System.exit(2);
         }
-        Set<String> commands = new TreeSet<>();
+        Tally tally = new Tally();
         Map<String, Integer> successes = new TreeMap<>();
         int failures = 0;
         for (int i = 0; i < seeds.length && failures < MOST_FAILURES; i++) {
             boolean tenants = seeds[i] % KINDS_OF_SEEDS == 1;
+            boolean old = seeds[i] % KINDS_OF_SEEDS == 2;
             boolean sharers = seeds[i] % KINDS_OF_SEEDS == 3;
             BiConsumer<World, Path> scenario =
                     backups
                             ? (world, folder) -> new BackupScenario(world, folder, successes).run()
-                            : (world, folder) ->
-                                    new Scenario(new SimulatedCluster(world, tenants, commands))
-                                            .run(folder, sharers);
+                            : (world, folder) -> {
+                                new Scenario(new SimulatedCluster(world, tenants, tally))
+                                        .run(folder, sharers, old);
+                                tally.checkSeed(world);
+                            };
             if (!passes(
-                    seeds[i], traces, backups && seeds[i] == 0 ? FailoverStories::run : scenario)) {
+                    seeds[i],
+                    traces,
+                    tally,
+                    backups && seeds[i] == 0 ? FailoverStories::run : scenario)) {
                 failures++;
                 System.out.println(
                         "replay: ops/simulate "
@@ -76,17 +79,22 @@ public final class Simulation {
             }
         }
         if (backups) {
+            int excused = Objects.requireNonNullElse(successes.remove(BackupScenario.EXCUSED), 0);
+            System.out.println("excused: " + excused + " " + BackupScenario.EXCUSED);
             System.out.println("steps that succeeded: " + successes);
             System.exit(failures > 0 ? 1 : 0);
         }
         List<String> missed =
                 Commands.SIMULATED.stream()
-                        .filter(name -> !commands.contains(name))
+                        .filter(name -> !tally.commands.contains(name))
                         .sorted()
                         .toList();
         System.out.println("commands that these seeds did not give: " + missed);
+        boolean enough = tally.report();
         System.exit(
-                failures > 0 || (seeds.length >= SEEDS_FOR_ALL_COMMANDS && !missed.isEmpty())
+                failures > 0
+                                || !enough
+                                || (seeds.length >= SEEDS_FOR_ALL_COMMANDS && !missed.isEmpty())
                         ? 1
                         : 0);
     }
@@ -97,14 +105,16 @@ public final class Simulation {
                 Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]));
     }
 
-    private static boolean passes(long seed, boolean traces, BiConsumer<World, Path> scenario)
+    private static boolean passes(
+            long seed, boolean traces, Tally tally, BiConsumer<World, Path> scenario)
             throws IOException, InterruptedException {
         long begunMs = cpuMs();
         World world = new World(seed, traces);
-        SimulatedScheduler scheduler = new SimulatedScheduler(world);
+        SimulatedScheduler scheduler = new SimulatedScheduler(world, tally::preempted);
+        tally.beginSeed();
         Scheduler.replace(scheduler);
         FileStores.replace(SimulatedFileStore::new);
-        ProductLog.showIn(world, scheduler);
+        ProductLog.showIn(world, scheduler, tally);
         Path folder = Files.createTempDirectory(scratch(), "mirach-simulation");
         try {
             world.run(() -> scenario.accept(world, folder));
@@ -147,28 +157,5 @@ public final class Simulation {
             delete(child.toPath());
         }
         Files.deleteIfExists(path);
-    }
-
-    /**
-     * The JDK shuffles {@code Set.of} and {@code Map.of} by a salt from the clock, and has no
-     * option against that.
-     */
-    private static void fixOrderOfCollections() throws ReflectiveOperationException {
-
-        overwrite("SALT32L", "putLong", 0L);
-        overwrite("REVERSE", "putBoolean", false);
-    }
-
-    private static void overwrite(String constant, String put, Object value)
-            throws ReflectiveOperationException {
-        Class<?> type = Class.forName("sun.misc.Unsafe");
-        Field instance = type.getDeclaredField("theUnsafe");
-        instance.setAccessible(true);
-        Object unsafe = instance.get(null);
-        Field field = Class.forName("java.util.ImmutableCollections").getDeclaredField(constant);
-        Object base = type.getMethod("staticFieldBase", Field.class).invoke(unsafe, field);
-        Object offset = type.getMethod("staticFieldOffset", Field.class).invoke(unsafe, field);
-        type.getMethod(put, Object.class, long.class, field.getType())
-                .invoke(unsafe, base, offset, value);
     }
 }

@@ -16,15 +16,17 @@ import org.junit.jupiter.api.io.TempDir;
 class SimulationTest {
     private static final Pattern TRACE = Pattern.compile("trace (\\w{16})");
 
+    private static final int SEEDS = 16;
+
     @TempDir Path folder;
 
     @Test
-    @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    void aFewSeedsPassAndGiveTheSameTraceInAnotherJvm() throws Exception {
+    @Timeout(value = 40, unit = TimeUnit.MINUTES)
+    void seedsPassAndGiveTheSameTraceInAnotherJvm() throws Exception {
         boolean quick = System.getProperty("mirach.seed") != null;
         // Seed 1 has tenants, whose keys take time.
-        List<String> traces = tracesOf(quick ? "3" : "1-3");
-        assertThat(traces).hasSize(quick ? 1 : 3).doesNotHaveDuplicates();
+        List<String> traces = tracesOf(quick ? "3" : "1-" + SEEDS);
+        assertThat(traces).hasSize(quick ? 1 : SEEDS).doesNotHaveDuplicates();
         if (!quick) {
             // Without the seeds before it, as a replay runs it.
             assertThat(tracesOf("3")).containsExactly(traces.get(2));

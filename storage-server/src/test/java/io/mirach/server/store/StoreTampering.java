@@ -30,7 +30,6 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -141,18 +140,37 @@ public final class StoreTampering {
 
     /** The files of keys that a group has. */
     public static List<Path> tables(Path dir, UUID group) {
-        List<Path> files = new ArrayList<>();
-        change(
-                dir,
-                group,
-                (db, handle) -> {
-                    for (LiveFileMetaData file : db.getLiveFilesMetaData()) {
-                        if (Arrays.equals(file.columnFamilyName(), handle.getName())) {
-                            files.add(dir.resolve(file.fileName().substring(1)));
-                        }
-                    }
-                });
-        return files;
+        List<String> wanted = familiesOf(dir, group);
+        List<ColumnFamilyHandle> handles = new ArrayList<>();
+        // Only for reading, since a compaction would replace the files.
+        try (Options options = new Options();
+                ColumnFamilyOptions families = new ColumnFamilyOptions();
+                DBOptions dbOptions = new DBOptions();
+                RocksDB db =
+                        RocksDB.openReadOnly(
+                                dbOptions,
+                                dir.toString(),
+                                RocksDB.listColumnFamilies(options, dir.toString()).stream()
+                                        .map(name -> new ColumnFamilyDescriptor(name, families))
+                                        .toList(),
+                                handles)) {
+            handles.forEach(ColumnFamilyHandle::close);
+            return db.getLiveFilesMetaData().stream()
+                    .filter(
+                            file ->
+                                    wanted.contains(
+                                            new String(
+                                                    file.columnFamilyName(),
+                                                    StandardCharsets.UTF_8)))
+                    .map(file -> dir.resolve(file.fileName().substring(1)))
+                    .toList();
+        } catch (RocksDBException e) {
+            throw new AssertionError("cannot read " + dir, e);
+        }
+    }
+
+    private static List<String> familiesOf(Path dir, UUID group) {
+        return List.of("pg-" + new GroupFamilies(dir).current(group).name(), "meta-" + group);
     }
 
     /** Every block that there is gets a value whose checksum is wrong. */
@@ -283,8 +301,7 @@ public final class StoreTampering {
     }
 
     private static void change(Path dir, UUID group, Change change) {
-        List<String> wanted =
-                List.of("pg-" + new GroupFamilies(dir).current(group).name(), "meta-" + group);
+        List<String> wanted = familiesOf(dir, group);
         List<ColumnFamilyHandle> handles = new ArrayList<>();
         try (Options options = new Options();
                 DBOptions dbOptions = new DBOptions();

@@ -150,4 +150,12 @@ public final class Scheduler {
     public static void pause(long nanos) {
         source.pause(nanos);
     }
+
+    /**
+     * Marks a place where it matters that other threads run meanwhile. A simulation runs them only
+     * at waits, and here. The caller holds no lock.
+     */
+    public static void preemptionPoint() {
+        source.preemptionPoint();
+    }
 }

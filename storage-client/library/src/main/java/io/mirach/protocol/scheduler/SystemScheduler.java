@@ -93,6 +93,8 @@ public class SystemScheduler {
         TimeUnit.NANOSECONDS.timedWait(monitor, nanos);
     }
 
+    protected void preemptionPoint() {}
+
     protected void pause(long nanos) {
         long end = System.nanoTime() + nanos;
         for (long left = nanos;

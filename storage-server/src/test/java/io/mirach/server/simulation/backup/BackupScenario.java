@@ -15,6 +15,10 @@ import java.util.function.Consumer;
 
 /** One seed: random steps at two sites, and then restores of backups that must still exist. */
 public final class BackupScenario {
+    /** Counted beside the steps. */
+    public static final String EXCUSED =
+            "lossless promotions that lost writes of a reverted source";
+
     private static final int STEPS = 80;
     private static final int LAST_RESTORES = 12;
 

@@ -151,8 +151,10 @@ final class Entitlement {
                 given);
     }
 
-    /** A reverted source is left out, since it no longer knows that it was demoted. */
-    void requireLossless(List<Taken> given) {
+    /**
+     * Returns whether a loss was excused: a reverted source no longer knows that it was demoted.
+     */
+    boolean requireLossless(List<Taken> given) {
         for (Taken backup : given) {
             require(
                     given.containsAll(backup.set),
@@ -167,5 +169,6 @@ final class Entitlement {
                     backup.content,
                     backup.disk.content);
         }
+        return given.stream().anyMatch(backup -> !backup.content.equals(backup.disk.content));
     }
 }

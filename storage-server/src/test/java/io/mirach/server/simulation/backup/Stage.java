@@ -79,7 +79,7 @@ final class Stage {
         successes.putIfAbsent(kind, 0);
         try {
             step.run();
-            successes.merge(kind, 1, Integer::sum);
+            count(kind);
             return true;
         } catch (MirachException e) {
             world.trace("  refused with " + e.code());
@@ -90,6 +90,10 @@ final class Stage {
             }
             return false;
         }
+    }
+
+    void count(String kind) {
+        successes.merge(kind, 1, Integer::sum);
     }
 
     /** Fails with TIMEOUT, and soon if the site has a fault. */

@@ -166,8 +166,8 @@ final class Standbys {
                     }
 
                     user.requireOneInstant(given);
-                    if (request.lossless()) {
-                        user.requireLossless(given);
+                    if (request.lossless() && user.requireLossless(given)) {
+                        stage.count(BackupScenario.EXCUSED);
                     }
                 });
         return opened;

@@ -1,8 +1,12 @@
 package io.mirach.server.simulation.world;
 
+import io.mirach.raft.CommittedEntry;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicatedStateMachine;
+import io.mirach.server.chunk.LogFolder;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -30,10 +34,18 @@ public final class FakeGroup {
         Members members;
         LogPosition position;
         List<?> replies;
+
+        List<ByteBuf> buffers() {
+            return commands.stream()
+                    .map(bytes -> Unpooled.wrappedBuffer(bytes).asReadOnly())
+                    .toList();
+        }
     }
 
     /** What one data dir has on its disk. */
     static final class StoredLog {
+        // Only the entries for whose place the state machine has asked.
+        final LogFolder files;
         long firstIndex;
         long lastIndex = -1;
         long term;
@@ -42,9 +54,20 @@ public final class FakeGroup {
         // Of a rebuilt replica: it votes only by a later configuration.
         long bornAt = -1;
         Optional<String> lostBecause = Optional.empty();
+
+        StoredLog(LogFolder files) {
+            this.files = files;
+        }
+
+        CommittedEntry committed(Entry entry) {
+            return new CommittedEntry(
+                    entry.position,
+                    entry.buffers(),
+                    () -> files.put(entry.position, entry.commands));
+        }
     }
 
-    final UUID id;
+    public final UUID id;
     final Map<UUID, StoredLog> logs = new TreeMap<>();
     final Map<UUID, FakeLog<?>> running = new TreeMap<>();
     private final World world;
@@ -137,6 +160,7 @@ public final class FakeGroup {
 
     private void tick() {
         replicate();
+        askForGates();
         running.values().forEach(log -> log.timeOut(2 * ELECTION_NANOS));
         if (world.now() >= electionNanos) {
             List<FakeLog<?>> able = running.values().stream().filter(this::canWin).toList();
@@ -146,6 +170,19 @@ public final class FakeGroup {
             }
         }
         world.after(HEARTBEAT_NANOS, this::tick);
+    }
+
+    private void askForGates() {
+        for (FakeLog<?> log : running.values()) {
+            if (log.host.disk.isFilled()
+                    && leader != null
+                    && leader.leads()
+                    && !log.equals(leader)
+                    && members.voters().contains(log.host.peerId())
+                    && reaches(leader, log.host.peerId())) {
+                leader.askForGate(log.host);
+            }
+        }
     }
 
     boolean reaches(FakeLog<?> from, UUID dataDir) {

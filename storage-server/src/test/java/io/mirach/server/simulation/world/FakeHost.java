@@ -1,6 +1,7 @@
 package io.mirach.server.simulation.world;
 
 import io.mirach.raft.BackfillListener;
+import io.mirach.raft.CommittedEntry;
 import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
@@ -8,6 +9,7 @@ import io.mirach.raft.MembersRefusedException;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
+import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicaLostException;
@@ -15,8 +17,8 @@ import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.Salvage;
 import io.mirach.raft.StateDamagedException;
+import io.mirach.server.chunk.LogFolder;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +33,12 @@ import java.util.stream.Collectors;
 
 /** The replicas of one data dir, during one life of its node. */
 final class FakeHost implements RaftHost {
+    private static final List<Integer> SEGMENT_BYTES = List.of(16 << 10, 32 << 10, 128 << 10);
+
     final FakeRaft raft;
+    final RaftHostConfig config;
+    final SimulatedDisk disk;
+    final ReadLease.Channel leases;
     final SimulatedProcess process;
     final BackfillListener backfills;
     private final UUID id;
@@ -43,12 +50,17 @@ final class FakeHost implements RaftHost {
 
     FakeHost(
             FakeRaft raft,
-            UUID id,
+            RaftHostConfig config,
+            SimulatedDisk disk,
             RaftHost.StateMachines machines,
+            ReadLease.Channel leases,
             RaftHost.FailureListener failures,
             BackfillListener backfills) {
         this.raft = raft;
-        this.id = id;
+        this.config = config;
+        this.disk = disk;
+        this.leases = leases;
+        this.id = config.peerId();
         this.machines = machines;
         this.failures = failures;
         this.backfills = backfills;
@@ -86,7 +98,12 @@ final class FakeHost implements RaftHost {
     }
 
     private void create(FakeGroup group, Members members, LogPosition bornAt) {
-        FakeGroup.StoredLog stored = new FakeGroup.StoredLog();
+        deleteLog(group);
+        FakeGroup.StoredLog stored =
+                new FakeGroup.StoredLog(
+                        new LogFolder(
+                                config.storageDir().resolve("log-" + group.id),
+                                raft.world.oneOf(SEGMENT_BYTES)));
         stored.members = members;
         stored.membersIndex = bornAt.index();
         stored.bornAt = bornAt.index();
@@ -95,21 +112,24 @@ final class FakeHost implements RaftHost {
         open(group);
     }
 
+    private void deleteLog(FakeGroup group) {
+        Optional.ofNullable(group.logs.remove(id)).ifPresent(log -> log.files.clear());
+    }
+
     private void stop(UUID groupId) {
         Optional.ofNullable(logs.remove(groupId)).ifPresent(FakeLog::close);
     }
 
     /** Applies an entry, and checks that all replicas and replays answer alike. */
-    <R> List<R> apply(ReplicatedStateMachine<R> machine, FakeGroup.Entry entry) {
-        List<ByteBuf> commands =
-                entry.commands.stream()
-                        .map(bytes -> Unpooled.wrappedBuffer(bytes).asReadOnly())
-                        .toList();
+    <R> List<R> apply(
+            ReplicatedStateMachine<R> machine, FakeGroup.StoredLog log, FakeGroup.Entry entry) {
+        CommittedEntry committed = log.committed(entry);
+        List<ByteBuf> commands = committed.commands();
         List<R> replies = List.of();
         if (commands.isEmpty()) {
             machine.skip(entry.position);
         } else {
-            replies = machine.apply(entry.position, commands);
+            replies = machine.apply(entry.position, commands, committed.place());
         }
         compare(machine, entry, commands, replies);
         return replies;
@@ -210,12 +230,12 @@ final class FakeHost implements RaftHost {
                     stop(from);
                     LogPosition base;
                     try (ReplicatedStateMachine<?> machine = machines.open(from)) {
-                        machine.opened(List.of());
+                        machine.opened(retired.files.segments());
                         machine.abandonCopy();
                         for (long index = machine.appliedPosition().index() + 1;
                                 index <= retired.lastIndex;
                                 index++) {
-                            apply(machine, raft.groups.get(from).entry(index));
+                            apply(machine, retired, raft.groups.get(from).entry(index));
                         }
                         base = machine.checkpoint();
                     }
@@ -238,7 +258,7 @@ final class FakeHost implements RaftHost {
                                 "the replica is of a later configuration");
                     }
                     stop(groupId);
-                    raft.group(groupId).ifPresent(group -> group.logs.remove(id));
+                    raft.group(groupId).ifPresent(this::deleteLog);
                 });
     }
 
@@ -280,6 +300,11 @@ final class FakeHost implements RaftHost {
     }
 
     @Override
+    public void shortenLogs() {
+        logs.values().forEach(FakeLog::shorten);
+    }
+
+    @Override
     public void abandon(Throwable cause) {
         abandoned = true;
     }
@@ -290,7 +315,7 @@ final class FakeHost implements RaftHost {
         groups().forEach(this::stop);
     }
 
-    // The rest concerns files, sockets and lease messages, which these logs do not have.
+    // The rest concerns quarantine, sockets, timings and leases, which these logs do not have.
 
     @Override
     public Optional<Salvage> salvage(UUID groupId) {
@@ -309,9 +334,6 @@ final class FakeHost implements RaftHost {
 
     @Override
     public void reach(Peer peer) {}
-
-    @Override
-    public void shortenLogs() {}
 
     @Override
     public Duration syncTime() {

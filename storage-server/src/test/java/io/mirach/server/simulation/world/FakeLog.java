@@ -1,5 +1,7 @@
 package io.mirach.server.simulation.world;
 
+import io.mirach.model.Block;
+import io.mirach.raft.CommittedEntry;
 import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
@@ -12,6 +14,7 @@ import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.RoleChange;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +37,9 @@ import java.util.stream.Stream;
  */
 final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     private static final double CHECKPOINT_CHANCE = 0.005;
+    private static final int SEGMENTS_PER_CHECKPOINT = 6;
+    // As in the real log.
+    private static final int RECENT_ENTRIES = 16;
 
     private record Contact(long atNanos, long matchIndex, boolean needsBackfill) {}
 
@@ -44,6 +51,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     private final FakeGroup group;
     private final World world;
     private final SimulatedThread thread;
+    private final GateQuestions gates;
     private final Map<FakeGroup.Entry, CompletableFuture<List<R>>> unanswered =
             new LinkedHashMap<>();
     private final Map<UUID, Contact> followers = new HashMap<>();
@@ -62,7 +70,8 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         this.thread = host.process.newThread();
         this.stored = group.logs.get(host.peerId());
         this.mixed = machine.isMixed();
-        machine.opened(List.of());
+        this.gates = new GateQuestions(this, group);
+        machine.opened(stored.files.segments());
         goOnBehindState();
         later(this::applyAll);
     }
@@ -126,15 +135,33 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         heardNanos = world.now();
         long first = from.stored.firstIndex;
         boolean needsBackfill = mixed || stored.lastIndex + 1 < first;
-        if (!needsBackfill && stored.lastIndex < group.lastIndex()) {
+        if (!needsBackfill && stored.lastIndex < group.lastIndex() && (leads() || hasSpace())) {
             stored.lastIndex = group.lastIndex();
-            world.after(host.raft.network.latencyNanos(), () -> later(this::applyAll));
+            // A follower may hear of commits late, and then has several entries to apply.
+            long lagNanos = leads() ? 0 : world.random().nextLong(10 * World.MS);
+            world.after(lagNanos + host.raft.network.latencyNanos(), () -> later(this::applyAll));
         } else if (needsBackfill && world.now() >= backfillDueNanos) {
             backfillDueNanos = world.now() + World.SECOND;
             later(() -> backfill(new LogPosition(term, first)));
         }
         from.followers.put(
                 host.peerId(), new Contact(world.now(), stored.lastIndex, needsBackfill));
+    }
+
+    private boolean hasSpace() {
+        long bytes = 0;
+        for (long index = Math.max(stored.lastIndex, group.baseIndex()) + 1;
+                index <= group.lastIndex();
+                index++) {
+            bytes += group.entry(index).commands.stream().mapToLong(each -> each.length).sum();
+        }
+        boolean isBacklog =
+                group.lastIndex() - stored.lastIndex > RECENT_ENTRIES && bytes >= Block.BYTES;
+        return host.config.space().grant(group.id, bytes, isBacklog);
+    }
+
+    void askForGate(FakeHost follower) {
+        later(() -> gates.ask(follower));
     }
 
     private void backfill(LogPosition first) {
@@ -155,20 +182,56 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         if (!mixed && applied().index() > stored.lastIndex) {
             stored.lastIndex = applied().index();
             stored.firstIndex = stored.lastIndex + 1;
+            stored.files.clear();
         }
     }
 
     private void applyAll() {
         while (!mixed && applied().index() < stored.lastIndex) {
-            FakeGroup.Entry entry = group.entry(applied().index() + 1);
-            List<R> replies = host.apply(machine, entry);
-            Optional.ofNullable(unanswered.remove(entry))
-                    .ifPresent(reply -> reply.complete(replies));
+            // Only an entry that is applied by itself gives replies to compare.
+            List<CommittedEntry> batch = leads() || world.chance(0.3) ? List.of() : nextBatch();
+            if (batch.isEmpty()) {
+                FakeGroup.Entry entry = group.entry(applied().index() + 1);
+                List<R> replies = host.apply(machine, stored, entry);
+                Optional.ofNullable(unanswered.remove(entry))
+                        .ifPresent(reply -> reply.complete(replies));
+            } else {
+                machine.applyAll(batch);
+            }
             if (world.chance(CHECKPOINT_CHANCE)) {
-                long purged = pins.stream().reduce(machine.checkpoint().index(), Math::min);
-                stored.firstIndex = Math.max(stored.firstIndex, purged + 1);
+                stored.firstIndex = Math.max(stored.firstIndex, checkpoint() + 1);
+            } else if (stored.files.segments().size() > SEGMENTS_PER_CHECKPOINT) {
+                checkpoint();
             }
         }
+    }
+
+    /** The next entries with commands, as far as the observer has heard of them. */
+    private List<CommittedEntry> nextBatch() {
+        return LongStream.rangeClosed(applied().index() + 1, stored.lastIndex)
+                .mapToObj(group::entry)
+                .takeWhile(entry -> !entry.commands.isEmpty() && entry.replies != null)
+                .map(stored::committed)
+                .toList();
+    }
+
+    /**
+     * Returns the last entry that the log may drop. Its files go anyway: followers are served from
+     * memory.
+     */
+    private long checkpoint() {
+        long durable = machine.checkpoint().index();
+        stored.files.purge(durable);
+        return pins.stream().reduce(durable, Math::min);
+    }
+
+    void shorten() {
+        later(
+                () -> {
+                    if (!mixed && stored.files.segments().size() > 1) {
+                        checkpoint();
+                    }
+                });
     }
 
     void close() {
@@ -191,6 +254,9 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         byte[] bytes = Network.take(command);
         if (!leads() || host.raft.network.strikes()) {
             return refused(RefusedException.Reason.BACK_PRESSURED);
+        }
+        if (gates.haveFoundExhaustedDisk()) {
+            host.raft.observer.proposedPastExhaustedDisk(machine, Unpooled.wrappedBuffer(bytes));
         }
         FakeGroup.Entry entry = group.append(this, true);
         int place = entry.commands.size();
@@ -408,6 +474,6 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
 
     @Override
     public void throttle(long bytesPerSecond) {
-        // The guests never outrun a cleaner.
+        // The guests write less than the slowest gate admits.
     }
 }

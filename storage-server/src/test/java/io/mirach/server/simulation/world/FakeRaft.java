@@ -2,6 +2,8 @@ package io.mirach.server.simulation.world;
 
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.RaftHost;
+import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
@@ -16,6 +18,10 @@ public final class FakeRaft {
     /** Hears of each entry once, when the first replica has applied it. */
     public interface Observer {
         void applied(ReplicatedStateMachine<?> machine, List<ByteBuf> commands, List<?> replies);
+
+        /** A leader proposes this, though it knows of a follower without any free space. */
+        default void proposedPastExhaustedDisk(
+                ReplicatedStateMachine<?> machine, ByteBuf command) {}
     }
 
     final World world;
@@ -32,12 +38,14 @@ public final class FakeRaft {
 
     /** Starts the host of a data dir in the caller's process. */
     public RaftHost start(
-            UUID dataDir,
+            RaftHostConfig config,
+            SimulatedDisk disk,
             RaftHost.StateMachines machines,
+            ReadLease.Channel leases,
             RaftHost.FailureListener failures,
             BackfillListener backfills) {
-        FakeHost host = new FakeHost(this, dataDir, machines, failures, backfills);
-        hosts.put(dataDir, host);
+        FakeHost host = new FakeHost(this, config, disk, machines, leases, failures, backfills);
+        hosts.put(config.peerId(), host);
         return host;
     }
 

@@ -11,6 +11,7 @@ import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.ratis.RatisHost;
@@ -39,6 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class LogContractIT {
     private static final UUID GROUP = new UUID(1, 1);
+    private static final ReadLease.Channel NO_LEASES =
+            (from, to, question, claims) -> CompletableFuture.completedFuture(Set.of());
 
     private interface Hosts {
         RaftHost start(Peer peer, RaftHost.StateMachines machines) throws IOException;
@@ -65,13 +68,12 @@ class LogContractIT {
                                                 folder.resolve(peer.id().toString())),
                                         peer.address()),
                                 machines,
-                                (from, to, question, claims) ->
-                                        CompletableFuture.completedFuture(Set.of()),
+                                NO_LEASES,
                                 (what, cause) -> {}));
     }
 
     @Test
-    void theFakeLogKeepsTheContract() throws Exception {
+    void theFakeLogKeepsTheContract(@TempDir Path folder) throws Exception {
         World world = new World(1, false);
         FakeRaft raft = new FakeRaft(world, new Network(world), (machine, commands, replies) -> {});
         until =
@@ -86,8 +88,13 @@ class LogContractIT {
                         check(
                                 (peer, machines) ->
                                         raft.start(
-                                                peer.id(),
+                                                RaftHostConfig.defaults(
+                                                        peer.id(),
+                                                        folder.resolve(peer.id().toString()),
+                                                        peer.address()),
+                                                new SimulatedDisk(world, folder, 100L << 30),
                                                 machines,
+                                                NO_LEASES,
                                                 (what, cause) -> {},
                                                 BackfillListener.NONE)));
     }

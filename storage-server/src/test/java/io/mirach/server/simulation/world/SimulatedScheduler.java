@@ -24,10 +24,17 @@ public final class SimulatedScheduler extends SystemScheduler {
     // The world does not see notifyAll, so a wait on a monitor ends early, as it may.
     private static final long MONITOR_NANOS = 100 * World.MS;
 
-    private final World world;
+    private static final long LONGEST_PREEMPTION_NANOS = 2 * World.SECOND;
 
-    public SimulatedScheduler(World world) {
+    private final World world;
+    private final Runnable preempted;
+
+    /**
+     * @param preempted runs on the stack of a task that reaches a preemption point
+     */
+    public SimulatedScheduler(World world, Runnable preempted) {
         this.world = world;
+        this.preempted = preempted;
     }
 
     private SimulatedProcess process() {
@@ -146,6 +153,13 @@ public final class SimulatedScheduler extends SystemScheduler {
         if (nanos > 0) {
             world.pause(nanos);
         }
+    }
+
+    @Override
+    protected void preemptionPoint() {
+        preempted.run();
+        world.trace("is preempted");
+        world.pause(random().nextLong(LONGEST_PREEMPTION_NANOS));
     }
 
     private static void throwIfInterrupted() throws InterruptedException {

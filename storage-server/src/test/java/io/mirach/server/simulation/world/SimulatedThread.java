@@ -119,9 +119,7 @@ public final class SimulatedThread extends AbstractEventLoop {
     public ScheduledFuture<?> scheduleWithFixedDelay(
             Runnable task, long delay, long period, TimeUnit unit) {
         requireOpen();
-        // Only the stores repeat a task more often, to watch for what never happens here.
-        long periodNanos = Math.max(World.SECOND, unit.toNanos(period));
-        return new Timed<>(Executors.callable(task), periodNanos).in(unit.toNanos(delay));
+        return new Timed<>(Executors.callable(task), unit.toNanos(period)).in(unit.toNanos(delay));
     }
 
     @Override
