@@ -277,6 +277,7 @@ final class ChaosRun {
         List<Fault> order = new ArrayList<>(faults);
         Collections.shuffle(order, random);
         for (Fault fault : order) {
+            scene.workload().setCalm(false);
             scene.pause(200, 1_500);
             history.takeLongestWriteNanos();
             striking = Optional.of(fault);
@@ -284,6 +285,7 @@ final class ChaosRun {
             scene.cluster().awaitServing();
             scene.workload().confirmAll();
             Duration pause = Duration.ofNanos(history.takeLongestWriteNanos());
+            scene.workload().setCalm(true);
             List<Violation> found = new ArrayList<>();
             if (filler.isPresent()) {
                 filler.get().check();

@@ -19,6 +19,9 @@ public interface Workload extends AutoCloseable {
      */
     void confirmAll() throws InterruptedException;
 
+    /** Between faults it may work less, so that rebuilds and comparisons get the CPU. */
+    default void setCalm(boolean calm) {}
+
     /**
      * After the last fault: has done what can only be judged then.
      *

@@ -51,6 +51,7 @@ public final class RegistersWorkload implements Workload {
     private static final int READ_PAUSE_MS = 12;
     // Every refused write is one more of unknown outcome to keep.
     private static final int FENCED_PAUSE_MS = 500;
+    private static final int CALM_PAUSES = 10;
 
     private final Cluster cluster;
     private final Random random;
@@ -65,6 +66,7 @@ public final class RegistersWorkload implements Workload {
     // For ballast, which nobody reads.
     private final Map<PlacementGroupId, List<Integer>> otherExtents = new HashMap<>();
     private final AtomicInteger turn = new AtomicInteger();
+    private volatile int pauses = 1;
 
     public RegistersWorkload(Cluster cluster, History history, Random random) {
         this.cluster = cluster;
@@ -279,7 +281,12 @@ public final class RegistersWorkload implements Workload {
 
     /** Longer where several share the work. */
     private int pause(int maxMs) {
-        return random.nextInt(maxMs * holders.all().size());
+        return random.nextInt(pauses * maxMs * holders.all().size());
+    }
+
+    @Override
+    public void setCalm(boolean calm) {
+        pauses = calm ? CALM_PAUSES : 1;
     }
 
     private long oneOf(List<Long> blocks) {
