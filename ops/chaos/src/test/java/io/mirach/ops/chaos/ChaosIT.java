@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.mirach.cli.CliClock;
+import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.fault.Faults;
+import io.mirach.ops.clients.LoggedErrors;
+import io.mirach.ops.clients.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -40,17 +44,14 @@ class ChaosIT {
                         Faults.parse(FAULTS).stream().map(Fault::name).collect(Collectors.toSet()));
     }
 
+    /** After the recovery of all groups, so do snapshots, backups and a standby. */
     @Test
     void whatIsAcknowledgedOutlivesFailingForgettingAndDamagedDisks() throws Exception {
-        ChaosReport report = runRegisters(DISKS, false);
-        assertThat(report.strikes()).hasSize(4);
-        assertThat(report.strikes().values())
-                .allMatch(strikes -> strikes.longestPause().compareTo(LONGEST_PAUSE) < 0);
-    }
-
-    @Test
-    void snapshotsBackupsAndAStandbyOutliveTheRecoveryOfAllGroups() throws Exception {
-        assertThat(runRegisters("cluster-recover", false).strikes()).hasSize(1);
+        ChaosReport report = runRegisters(DISKS + ",cluster-recover", false);
+        assertThat(report.strikes()).hasSize(5);
+        assertThat(DISKS.split(","))
+                .extracting(fault -> report.strikes().get(fault).longestPause())
+                .allMatch(pause -> pause.compareTo(LONGEST_PAUSE) < 0);
     }
 
     @Test
@@ -100,18 +101,26 @@ class ChaosIT {
                         1,
                         3,
                         1,
-                        3,
+                        Cluster.DEFAULT_GROUPS,
                         false,
                         closed,
                         Optional.empty(),
                         workload,
                         faults,
-                        Path.of(System.getProperty("mirach.home"), "bin", "mirach"),
+                        TestCluster.LAUNCHER,
                         folder);
         ChaosReport report = new ChaosRun(settings, CliClock.system(), System.out::println).run();
 
         assertThat(report.trouble()).isEmpty();
         assertThat(report.violations()).isEmpty();
+        // On a broken disk, any step of a node may fail.
+        if (!names.contains(DISKS)) {
+            new LoggedErrors(
+                            Stream.of(1, 2, 3)
+                                    .map(number -> folder.resolve("node-" + number + ".log"))
+                                    .toList())
+                    .check();
+        }
         assumeThat(report.skipped()).as("faults that this machine does not allow").isEmpty();
         return report;
     }

@@ -24,11 +24,11 @@ import java.util.stream.Stream;
 
 /** Writes to volumes and runs commands on the files of a folder. */
 final class BackupUser implements AutoCloseable {
-    private final DevCluster cluster;
+    private final TestCluster cluster;
     private final Path folder;
     private final MirachClient client;
 
-    BackupUser(DevCluster cluster, Path folder) {
+    BackupUser(TestCluster cluster, Path folder) {
         this.cluster = cluster;
         this.folder = folder;
         this.client =

@@ -12,7 +12,7 @@ enum Clients {
     /** Those of {@code ops/testing/newest}. */
     NEWEST;
 
-    private static final Path SCRIPT = DevCluster.projectDir().resolve("ops/testing/newest");
+    private static final Path SCRIPT = TestCluster.projectDir().resolve("ops/testing/newest");
     private static volatile boolean newestInstalled;
 
     Command command(String... words) {

@@ -272,7 +272,7 @@ class ClosedClusterIT {
 
         mirach("pool create fast --placement-groups 1 --max-bytes 64MiB").run(LIMIT);
         for (String tests : List.of("plugin.t", "sequences.t")) {
-            inHost(DevCluster.projectDir().resolve("ops/proxmox/t/" + tests).toString())
+            inHost(TestCluster.projectDir().resolve("ops/proxmox/t/" + tests).toString())
                     .env("MIRACH_POOL", "fast")
                     .env("MIRACH_ENDPOINT", HOST + ":7410," + HOST + ":7420")
                     .env(

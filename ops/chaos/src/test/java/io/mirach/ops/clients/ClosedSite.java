@@ -3,6 +3,7 @@ package io.mirach.ops.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.AdminClient;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,40 +13,36 @@ import java.util.stream.Stream;
 
 /** A closed cluster of real processes on loopback. In commands and settings, ~/ is its folder. */
 final class ClosedSite implements AutoCloseable {
-    static final Duration LIMIT = DevCluster.START_LIMIT;
+    static final Duration LIMIT = TestCluster.START_LIMIT;
 
     /** Of the commands. */
     final Map<String, String> variables = new HashMap<>();
 
     private final Path folder;
-    private final ProcessCluster processes;
+    private final TestCluster cluster;
     private final Terminal terminal;
 
     ClosedSite(Path folder) {
         this.folder = folder;
-        this.processes = new ProcessCluster(folder, true);
+        this.cluster = new TestCluster(folder);
         this.terminal = new Terminal(folder, variables);
     }
 
-    void startNodes() {
-        processes.startNodes();
-    }
-
-    /** Makes a cluster of them, and logs in as the admin alice. */
+    /** Forms the cluster, and logs in as the admin alice. */
     void form() {
-        processes.form(4);
-        mirach(Terminal.printedCommands(processes.asRoot(3, "user add alice --role admin")).get(0));
+        cluster.form(true);
+        mirach(Terminal.printedCommands(cluster.asRoot(3, "user add alice --role admin")).get(0));
     }
 
-    void startWorker(String name, String settings) {
+    void startWorker(String name, String settings) throws IOException {
         Path config =
-                processes.configure(
+                cluster.writeConfig(
                         name,
                         "state-dir: " + folder.resolve(name),
-                        "endpoints: [" + processes.address(1) + "]",
+                        "endpoints: [" + cluster.processes().endpoints().get(0) + "]",
                         placed(settings));
         // A worker's cipher needs the optimizing compiler.
-        processes.start("", "gateway start --config " + config);
+        cluster.startProcess("", "gateway start --config " + config);
         String join = Terminal.printedCommands(mirach("gateway add " + name + " --backups")).get(0);
         mirach(join + " --config " + config);
     }
@@ -78,7 +75,7 @@ final class ClosedSite implements AutoCloseable {
     }
 
     @Override
-    public void close() {
-        processes.close();
+    public void close() throws IOException {
+        cluster.close();
     }
 }

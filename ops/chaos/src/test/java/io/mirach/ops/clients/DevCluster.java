@@ -1,7 +1,6 @@
 package io.mirach.ops.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.mirach.cli.CliContext;
 import io.mirach.raft.LoopbackPorts;
@@ -13,92 +12,22 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.awaitility.core.ConditionFactory;
 
-/**
- * A cluster of separate processes, as {@code mirach dev} starts it, in a folder and on ports of its
- * own.
- */
+/** The cluster of {@code mirach dev}, in a folder and on ports of its own. */
 final class DevCluster implements AutoCloseable {
-    static final Duration START_LIMIT = Duration.ofMinutes(3);
     private static final int PORTS = 40;
 
-    private Path launcher;
+    private final Path launcher = TestCluster.projectDir().resolve("ops/bin/mirach");
     private final Path dir;
-    private final int basePort;
-    private String javaOptions;
+    private final int basePort = LoopbackPorts.findFree(PORTS);
+    private String javaOptions = "";
 
-    private DevCluster(Path dir, int basePort, String javaOptions) {
+    DevCluster(Path dir) {
         this.dir = dir;
-        this.basePort = basePort;
-        this.javaOptions = javaOptions;
-        this.launcher = projectDir().resolve("ops/bin/mirach");
-    }
-
-    /** Starts a new cluster of three nodes and waits until it serves the volume {@code demo}. */
-    static DevCluster start() {
-        return start(unstarted());
-    }
-
-    /** The same, by processes with all that users give them. */
-    static DevCluster startAsUsersDo() {
-        return start(unstartedAsUsersDo());
-    }
-
-    /** By the launcher of the distribution that Maven has just built, which never builds. */
-    static DevCluster startFromDistribution() {
-        DevCluster cluster = unstarted();
-        cluster.launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
-        return start(cluster);
-    }
-
-    private static DevCluster start(DevCluster cluster) {
-        try {
-            cluster.startAll();
-        } catch (Throwable e) {
-            cluster.close();
-            throw e;
-        }
-        return cluster;
-    }
-
-    /** An empty folder, and ports that are free. */
-    static DevCluster unstarted() {
-        return unstarted(ProcessCluster.QUICK_START);
-    }
-
-    /** The same, for processes with all that users give them. */
-    static DevCluster unstartedAsUsersDo() {
-        return unstarted("");
-    }
-
-    private static DevCluster unstarted(String javaOptions) {
-        try {
-            // A unix socket's path is limited to about 100 bytes, so the folder's must be short.
-            return new DevCluster(
-                    Files.createTempDirectory("mirach-dev"),
-                    LoopbackPorts.findFree(PORTS),
-                    javaOptions);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    /**
-     * For conditions that run {@code mirach}: asked without a pause, they would take a whole core.
-     */
-    static ConditionFactory awaitByCommand() {
-        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(700));
-    }
-
-    static Path projectDir() {
-        // Maven runs tests in the module's folder.
-        return Path.of("../..").toAbsolutePath().normalize();
     }
 
     /** Starts in the background with further options; returns what it printed. */
@@ -106,12 +35,12 @@ final class DevCluster implements AutoCloseable {
         List<String> words =
                 new ArrayList<>(List.of("--detach", "--base-port", Integer.toString(basePort)));
         words.addAll(List.of(options));
-        return dev(words.toArray(String[]::new)).run(START_LIMIT);
+        return dev(words.toArray(String[]::new)).run(TestCluster.START_LIMIT);
     }
 
     /** Processes that start from now on do without the optimizing compiler. */
     void startQuickly() {
-        javaOptions = ProcessCluster.QUICK_START;
+        javaOptions = TestCluster.QUICK_START;
     }
 
     /** An NBD URI on the gateway's unix socket. */
@@ -131,31 +60,6 @@ final class DevCluster implements AutoCloseable {
         return dir;
     }
 
-    /**
-     * Starts one more gateway, which serves what it is ordered to at {@code folder/nbd.sock}.
-     *
-     * @param folder for all its files
-     * @param settings further lines of its configuration
-     */
-    Command.Running startGateway(String name, Path folder, String... settings) {
-        Path config = folder.resolve("gateway.yaml");
-        List<String> lines =
-                new ArrayList<>(
-                        List.of(
-                                "name: " + name,
-                                "endpoints: [" + endpoints().replace(",", ", ") + "]",
-                                "listen: ['unix://" + folder.resolve("nbd.sock") + "']",
-                                "state-dir: " + folder.resolve("state")));
-        lines.addAll(List.of(settings));
-        try {
-            Files.createDirectories(folder);
-            Files.write(config, lines);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return command("gateway", "start", "--config", config.toString()).start();
-    }
-
     /** HTTP addresses of the nodes, by commas. */
     String endpoints() {
         try {
@@ -167,18 +71,11 @@ final class DevCluster implements AutoCloseable {
 
     /** Runs an administrator's command, which must succeed. */
     String mirach(String... arguments) {
-        Command.Result result = attempt(arguments);
+        Command.Result result =
+                new Terminal(dir, Map.of(CliContext.ENDPOINT_VARIABLE, endpoints()))
+                        .attempt(InputStream.nullInputStream(), arguments);
         assertThat(result.exitCode()).as("%s%n%s", List.of(arguments), result.output()).isZero();
         return result.output();
-    }
-
-    Command.Result attempt(String... arguments) {
-        return attempt(InputStream.nullInputStream(), arguments);
-    }
-
-    Command.Result attempt(InputStream input, String... arguments) {
-        return new Terminal(dir, Map.of(CliContext.ENDPOINT_VARIABLE, endpoints()))
-                .attempt(input, arguments);
     }
 
     /** An administrator's command, as a process. */
@@ -196,19 +93,6 @@ final class DevCluster implements AutoCloseable {
 
     void startNode(int number) {
         dev("node", "start", Integer.toString(number)).run(Duration.ofMinutes(2));
-    }
-
-    /** With its configuration file as it is now. */
-    void restartGateway() {
-        mirach("dev", "--data", dir.toString(), "gateway", "kill");
-        dev("gateway", "start").run(START_LIMIT);
-    }
-
-    /** kill -9 of the gateway and all nodes, as close together as it can be done. */
-    void killEverything() {
-        List<ProcessHandle> processes = processes();
-        processes.forEach(ProcessHandle::destroyForcibly);
-        processes.forEach(process -> process.onExit().join());
     }
 
     /** Those that have a pid file and run. */
@@ -232,11 +116,6 @@ final class DevCluster implements AutoCloseable {
         }
     }
 
-    /** {@code mirach dev --data DIR}, for a shell. */
-    String devCommand() {
-        return launcher + " dev --data " + dir;
-    }
-
     /** {@code mirach dev --data DIR ARGUMENTS}. */
     Command dev(String... arguments) {
         return devIn(dir, arguments);
@@ -252,17 +131,8 @@ final class DevCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        killEverything();
-        deleteRecursively(dir);
-    }
-
-    private static void deleteRecursively(Path root) {
-        try (Stream<Path> paths = Files.walk(root)) {
-            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(path);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        List<ProcessHandle> processes = processes();
+        processes.forEach(ProcessHandle::destroyForcibly);
+        processes.forEach(process -> process.onExit().join());
     }
 }

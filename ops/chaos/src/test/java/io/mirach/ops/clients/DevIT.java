@@ -1,6 +1,6 @@
 package io.mirach.ops.clients;
 
-import static io.mirach.ops.clients.DevCluster.awaitByCommand;
+import static io.mirach.ops.clients.TestCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -38,10 +38,15 @@ class DevIT {
     @Test
     void aClusterLivesThroughItsCommands() throws Exception {
         RealClient.require("nbdcopy");
-        try (DevCluster cluster = DevCluster.unstartedAsUsersDo()) {
+        try (DevCluster cluster = new DevCluster(Files.createDirectory(work.resolve("dev")))) {
             String started = cluster.startAll("--size", "16MiB");
             assertThat(started).contains("forming a new cluster", cluster.tcpUri("demo"));
             assertThat(started).contains(cluster.mirach("console"));
+            assertThat(started.lines().map(String::strip))
+                    .filteredOn(line -> line.endsWith(".key"))
+                    .singleElement()
+                    .satisfies(key -> assertThat(Path.of(key)).isNotEmptyFile());
+            assertThat(cluster.mirach("key", "ls")).containsIgnoringCase("checked");
             assertThat(pssBytes(cluster)).isLessThan(MAX_PSS_BYTES);
             Path image = write(cluster);
             everyMetricIsDocumented(cluster);
@@ -49,11 +54,13 @@ class DevIT {
 
             assertThat(cluster.dev("--detach").run(SOON)).contains("running already");
             portInUseIsToldAtOnce(cluster);
+            cluster.startQuickly();
             aKilledNodeIsShownWithItsRemedy(cluster);
+            aNodeAndTheGatewayRestart(cluster);
+            assertThat(Files.mismatch(image, read(cluster))).isEqualTo(-1);
 
             cluster.dev("--stop").run(SOON);
             assertThat(cluster.processes()).isEmpty();
-            cluster.startQuickly();
             leaveStalePidFile(cluster);
             assertThat(cluster.startAll()).doesNotContain("forming", "creating volume");
             assertThat(Files.mismatch(image, read(cluster))).isEqualTo(-1);
@@ -82,13 +89,13 @@ class DevIT {
                         "1",
                         "--jobs",
                         "randwrite-4k-qd4,seqread-128k-qd4");
-        String table = cluster.command(words("bench", options)).run(DevCluster.START_LIMIT);
+        String table = cluster.command(words("bench", options)).run(TestCluster.START_LIMIT);
         assertThat(table)
                 .contains("randwrite-4k-qd4", "seqread-128k-qd4", "fdatasync", "ping     node-3")
                 .contains("gateway (pid ", "node-1 (pid ", "removed again");
         String json =
                 cluster.command(words("bench", options, "--native", "--skip-limits", "-o", "json"))
-                        .run(DevCluster.START_LIMIT);
+                        .run(TestCluster.START_LIMIT);
         assertThat(json).contains("\"path\" : \"native\"");
         assertThat(json).as("CPU time of the nodes").doesNotContain("PerRequest\" : null");
         assertThat(
@@ -101,7 +108,7 @@ class DevIT {
                                                 "--skip-limits",
                                                 "-o",
                                                 "json"))
-                                .run(DevCluster.START_LIMIT))
+                                .run(TestCluster.START_LIMIT))
                 .contains("\"path\" : \"nvme\"");
         assertThat(cluster.mirach("volume", "ls")).contains("demo").doesNotContain("bench-");
         Command.Result refused =
@@ -137,7 +144,7 @@ class DevIT {
                     .forEach(served::add);
         }
         Set<String> documented =
-                Files.readAllLines(DevCluster.projectDir().resolve("docs/metrics.md")).stream()
+                Files.readAllLines(TestCluster.projectDir().resolve("docs/metrics.md")).stream()
                         .filter(line -> line.startsWith("| `mirach_"))
                         .filter(line -> !line.startsWith("| `mirach_gateway_"))
                         .map(line -> line.split("`")[1])
@@ -190,6 +197,14 @@ class DevIT {
                 .atMost(SOON)
                 .untilAsserted(
                         () -> assertThat(cluster.mirach("status")).contains("health       OK"));
+    }
+
+    private static void aNodeAndTheGatewayRestart(DevCluster cluster) {
+        List<ProcessHandle> before = cluster.processes();
+        cluster.dev("node", "restart", "3").run(TestCluster.START_LIMIT);
+        cluster.mirach("dev", "--data", cluster.dir().toString(), "gateway", "kill");
+        cluster.dev("gateway", "start").run(TestCluster.START_LIMIT);
+        assertThat(cluster.processes()).hasSize(4).filteredOn(before::contains).hasSize(2);
     }
 
     /** Names a process that lives and is none of the cluster's: this one. */

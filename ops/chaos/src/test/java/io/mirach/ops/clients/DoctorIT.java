@@ -56,7 +56,7 @@ class DoctorIT {
                                         Stream.of("ip", "netns", "exec", PREFIX + host),
                                         Stream.of(words))
                                 .toList())
-                .env("MIRACH_JAVA_OPTS", ProcessCluster.QUICK_START);
+                .env("MIRACH_JAVA_OPTS", TestCluster.QUICK_START);
     }
 
     private static void run(String host, String line) {
@@ -125,7 +125,7 @@ class DoctorIT {
 
     private void aWrongClock() throws IOException {
         String library = folder.resolve("wall-clock.so").toString();
-        String source = DevCluster.projectDir().resolve("ops/chaos/wall-clock.c").toString();
+        String source = TestCluster.projectDir().resolve("ops/chaos/wall-clock.c").toString();
         Command.of("cc", "-shared", "-fPIC", "-o", library, source, "-ldl").run(LIMIT);
         Path offset =
                 Files.write(

@@ -23,7 +23,7 @@ abstract class FileSystemImageCases {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir static Path work;
-    private static DevCluster cluster;
+    private static TestCluster cluster;
     private static Path image;
 
     @BeforeAll
@@ -131,7 +131,7 @@ abstract class FileSystemImageCases {
 
     @Test
     void streamsAreImportedAndExported() {
-        String mirach = DevCluster.projectDir().resolve("ops/bin/mirach").toString();
+        String mirach = TestCluster.projectDir().resolve("ops/bin/mirach").toString();
         Command.of(
                         "sh",
                         "-c",

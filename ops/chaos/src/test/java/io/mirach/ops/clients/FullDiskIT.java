@@ -1,14 +1,11 @@
 package io.mirach.ops.clients;
 
-import static io.mirach.ops.clients.DevCluster.awaitByCommand;
+import static io.mirach.ops.clients.TestCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.mirach.ops.chaos.cluster.Gear;
 import io.mirach.ops.chaos.cluster.SmallDisk;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,16 +13,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Each node has a disk of 512 MiB, and QEMU's NBD client writes until it hears ENOSPC: first with
- * the disk of one follower full, then with all of them. Nodes live on, what was acknowledged is
- * there, and once there is room again writes go on by themselves.
+ * the disk of one node full, then with all of them. Nodes live on, what was acknowledged is there,
+ * and once there is room again writes go on by themselves.
  */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FullDiskIT {
     private static final int DISK_MIB = 512;
     private static final Duration SOON = Duration.ofMinutes(2);
@@ -36,47 +37,32 @@ class FullDiskIT {
     private static final int VOLUME_MIB = 2 * DISK_MIB;
     private static final int BATCH_MIB = 256;
 
-    @TempDir Path work;
+    @TempDir private static Path work;
+    @AutoClose private static TestCluster cluster;
 
     /** By MiB of the volume: the byte that it is full of, as acknowledged. */
     private final Map<Integer, Integer> acknowledged = new TreeMap<>();
 
-    private final List<SmallDisk> disks = new ArrayList<>();
-    private DevCluster cluster;
     private int round;
 
-    @BeforeEach
-    void startOnSmallDisks() throws IOException {
+    @BeforeAll
+    static void startOnSmallDisks() {
         RealClient.require("qemu-io", "mkfs.ext4", "mount", "umount", "fallocate");
         RealClient.requireRoot();
-        cluster = DevCluster.unstarted();
-        for (int node = 1; node <= 3; node++) {
-            SmallDisk disk = SmallDisk.mount(work, "disk-" + node, DISK_MIB);
-            disks.add(disk);
-            Files.createSymbolicLink(cluster.dir().resolve("node-" + node), disk.mountPoint());
-        }
-        cluster.startAll();
+        cluster = new TestCluster(work, Gear.SMALL_DISK);
+        cluster.processes().nodes().forEach(node -> node.enlargeDisk(DISK_MIB));
+        cluster.expectErrors("has \\d+ MiB left: writes stop");
+        cluster.start();
         cluster.mirach("volume", "create", "full", "--size", VOLUME_MIB + "MiB");
-    }
-
-    @AfterEach
-    void stop() {
-        try {
-            if (cluster != null) {
-                cluster.close();
-            }
-        } finally {
-            disks.forEach(SmallDisk::close);
-        }
     }
 
     @Test
     void writesAreRefusedInTimeAndGoOnOnceThereIsRoom() throws Exception {
-        List<Long> pids = pids();
-        SmallDisk follower = disks.get(follower() - 1);
-        fill(follower, 60);
+        List<Long> pids = cluster.pids();
+        SmallDisk one = cluster.node(2).smallDisk();
+        fill(one, 60);
         awaitByCommand().atMost(SOON).until(() -> fillAndCountFullNodes() == 1);
-        follower.unload();
+        one.unload();
         awaitWritable();
         requireAcknowledged();
 
@@ -86,7 +72,7 @@ class FullDiskIT {
         discardEvery(2);
         awaitWritable();
         requireAcknowledged();
-        assertThat(pids()).as("all live on").isEqualTo(pids);
+        assertThat(cluster.pids()).as("all live on").isEqualTo(pids);
 
         writeUntilRefused();
         cluster.killNode(1);
@@ -98,6 +84,7 @@ class FullDiskIT {
     }
 
     @Test
+    @Order(1)
     void guestIsPausedWhileADiskIsFullAndMissesNothing() throws Exception {
         GuestImage image = GuestImage.pack(work);
         cluster.mirach("volume", "create", "guest", "--size", "64MiB");
@@ -105,14 +92,14 @@ class FullDiskIT {
                 "driver=nbd,server.type=unix,server.path=" + cluster.dir().resolve("nbd.sock");
         try (QemuGuest guest = new QemuGuest(work, "g", image, "churn", disk + ",export=guest")) {
             guest.awaitRoundAfter(5);
-            SmallDisk follower = disks.get(follower() - 1);
+            SmallDisk one = cluster.node(2).smallDisk();
             // More than the cleaner can free.
-            fill(follower, -86);
+            fill(one, -86);
             guest.awaitStatus("io-error");
             assertThat(guest.events("BLOCK_IO_ERROR"))
                     .isNotEmpty()
                     .allSatisfy(e -> assertThat(e.at("/data/nospace").asBoolean()).isTrue());
-            follower.unload();
+            one.unload();
             awaitWritable();
             long before = guest.lastRound();
             guest.control("cont", Map.of());
@@ -207,20 +194,5 @@ class FullDiskIT {
     private long fillAndCountFullNodes() {
         writeUntilRefused();
         return cluster.mirach("df").lines().filter(l -> l.contains("FULL: writes stopped")).count();
-    }
-
-    private List<Long> pids() {
-        return cluster.processes().stream().map(ProcessHandle::pid).sorted().toList();
-    }
-
-    /** The number of a node that does not lead the placement group. */
-    private int follower() throws IOException {
-        JsonNode groups = new ObjectMapper().readTree(cluster.mirach("pg", "ls", "-o", "json"));
-        for (JsonNode group : groups) {
-            if (group.path("id").asInt() == 1) {
-                return group.path("leader").asText().equals("node-2") ? 3 : 2;
-            }
-        }
-        throw new AssertionError(groups);
     }
 }

@@ -88,7 +88,7 @@ abstract class GatewayRestartCases {
     @EnumSource
     void requestsWaitForTheGatewayToComeBack(Clients clients) throws Exception {
         RealClient.require("qemu-io");
-        DevCluster cluster = SharedCluster.get();
+        TestCluster cluster = SharedCluster.get();
         String volume = clients.own("restarted");
         cluster.mirach("volume", "create", volume, "--size", "10GiB");
         String image =
@@ -99,16 +99,16 @@ abstract class GatewayRestartCases {
         try (QemuIo client = new QemuIo(clients, folder, image)) {
             client.begin("write -P 0x11 0 64k");
             client.awaitDone(1);
-            cluster.dev("gateway", "kill").run(SOON);
+            cluster.gateway().kill();
             client.begin("write -P 0x22 64k 64k");
-            cluster.dev("gateway", "start").run(SOON);
+            cluster.gateway().start();
             client.awaitDone(2);
             client.begin("read -P 0x11 0 64k");
             client.awaitDone(3);
             client.begin("read -P 0x22 64k 64k");
             client.awaitDone(4);
             cluster.mirach("volume", "resize", volume, "11GiB", "--reconnect");
-            Path log = cluster.dir().resolve("gateway.log");
+            Path log = cluster.gateway().log();
             Awaitility.await()
                     .atMost(SOON)
                     .until(

@@ -13,7 +13,7 @@ record GuestImage(String kernelVersion, Path initramfs) {
     static GuestImage pack(Path folder) {
         String kernel = RealClient.requireGuestKernel();
         Path initramfs = folder.resolve("guest.cpio");
-        Path script = DevCluster.projectDir().resolve("ops/guest/make-initramfs.sh");
+        Path script = TestCluster.projectDir().resolve("ops/guest/make-initramfs.sh");
         Command.of(script.toString(), kernel, initramfs.toString()).run(LIMIT);
         return new GuestImage(kernel, initramfs);
     }

@@ -30,4 +30,13 @@ class HealthyClusterIT extends SharedCluster {
     @Nested
     @Order(6)
     class LiveMigration extends LiveMigrationCases {}
+
+    @Nested
+    @Order(7)
+    class NvmeAuthentication extends NvmeAuthenticationCases {}
+
+    /** Leaves its guest and gateways running. */
+    @Nested
+    @Order(8)
+    class NvmeGuest extends NvmeGuestCases {}
 }

@@ -1,6 +1,6 @@
 package io.mirach.ops.clients;
 
-import static io.mirach.ops.clients.DevCluster.awaitByCommand;
+import static io.mirach.ops.clients.TestCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,7 +29,7 @@ abstract class ImportCases {
     private static final int SIGTERM = 143;
 
     @TempDir static Path work;
-    private static DevCluster cluster;
+    private static TestCluster cluster;
     private static Path disk;
     private static byte[] bytes;
 

@@ -38,12 +38,12 @@ abstract class KillEverythingCases {
     void everyAcknowledgedWriteSurvives() throws Exception {
         RealClient.require("nbdcopy");
         System.out.println("KillEverythingCases seed " + seed);
-        DevCluster cluster = SharedCluster.get();
+        TestCluster cluster = SharedCluster.get();
         try (EventLoops loops = EventLoops.start("nbd-writers", 1)) {
             cluster.mirach("volume", "create", "ledger", "--size", "32MiB");
             for (int round = 0; round < ROUNDS; round++) {
                 List<NbdWriter> writers = writeUntilKilled(cluster, loops, round);
-                cluster.startAll();
+                cluster.heal();
                 Path copy = work.resolve("ledger-" + round + ".img");
                 Command.of("nbdcopy", cluster.uri("ledger"), copy.toString()).run(LIMIT);
                 for (NbdWriter writer : writers) {
@@ -53,9 +53,9 @@ abstract class KillEverythingCases {
         }
     }
 
-    private List<NbdWriter> writeUntilKilled(DevCluster cluster, EventLoops loops, int round)
+    private List<NbdWriter> writeUntilKilled(TestCluster cluster, EventLoops loops, int round)
             throws Exception {
-        NbdUriParts ledger = NbdUriParts.parse("nbd://127.0.0.1:" + cluster.basePort() + "/ledger");
+        NbdUriParts ledger = cluster.gateway().tcpUri("ledger");
         List<NbdWriter> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
             writers.add(

@@ -1,9 +1,13 @@
 package io.mirach.ops.clients;
 
+import io.mirach.ops.chaos.cluster.SlowDiskCases;
+import io.mirach.ops.chaos.workload.SnapshotJournalCases;
+import io.mirach.ops.chaos.workload.registers.StoppedLeaderCases;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 
-/** Real clients while nodes and the gateway are killed. */
+/** Clients while nodes and the gateway are killed, stopped, slowed down or damaged. */
 class KilledProcessesIT extends SharedCluster {
     /** First, because it needs the first segment of a log. */
     @Nested
@@ -12,14 +16,39 @@ class KilledProcessesIT extends SharedCluster {
 
     @Nested
     @Order(2)
-    class GatewayRestart extends GatewayRestartCases {}
+    class SnapshotJournal extends SnapshotJournalCases {}
 
     @Nested
     @Order(3)
-    class KillEverything extends KillEverythingCases {}
+    class StoppedLeader extends StoppedLeaderCases {}
 
-    /** Leaves a node down. */
     @Nested
     @Order(4)
+    class GatewayRestart extends GatewayRestartCases {}
+
+    @Nested
+    @Order(5)
+    class Monitoring extends MonitoringCases {}
+
+    @Nested
+    @Order(6)
+    @Tag("quick")
+    class KilledLeader extends KilledLeaderCases {}
+
+    @Nested
+    @Order(7)
+    class KillEverything extends KillEverythingCases {}
+
+    @Nested
+    @Order(8)
     class MajorityLost extends MajorityLostCases {}
+
+    @Nested
+    @Order(9)
+    class SlowDisk extends SlowDiskCases {}
+
+    /** Last, because the damaged files stay. */
+    @Nested
+    @Order(10)
+    class DamagedBlocks extends DamagedBlocksCases {}
 }

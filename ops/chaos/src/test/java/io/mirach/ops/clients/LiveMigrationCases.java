@@ -1,8 +1,8 @@
 package io.mirach.ops.clients;
 
-import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.ops.chaos.cluster.Gateway;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,13 +24,10 @@ abstract class LiveMigrationCases {
     @Test
     void aGuestMovesWithItsDiskAndItsFormerSelfIsFenced() throws Exception {
         GuestImage image = GuestImage.pack(work);
-        DevCluster cluster = SharedCluster.get();
-        try (Command.Running first = cluster.startGateway("host7", work.resolve("host7"));
-                Command.Running second = cluster.startGateway("host8", work.resolve("host8"))) {
+        TestCluster cluster = SharedCluster.get();
+        try (Gateway first = cluster.startGateway("host7");
+                Gateway second = cluster.startGateway("host8")) {
             cluster.mirach("volume", "create", "guest", "--size", "64MiB");
-            awaitByCommand()
-                    .atMost(SOON)
-                    .until(() -> cluster.mirach("gateway", "ls").matches("(?s).*host7.*host8.*"));
             cluster.mirach("attach", "guest", "--gateway", "host7");
             Command.of(
                             "qemu-img",
@@ -41,11 +38,11 @@ abstract class LiveMigrationCases {
                             "luks",
                             "-o",
                             "key-secret=key,iter-time=10,hash-alg=sha512",
-                            "nbd+unix:///guest?socket=" + work.resolve("host7/nbd.sock"),
+                            first.uriText("guest"),
                             "1M")
                     .run(SOON);
             try (QemuGuest source =
-                    new QemuGuest(work, "source", image, "churn", disk("host7"), "-object", KEY)) {
+                    new QemuGuest(work, "source", image, "churn", disk(first), "-object", KEY)) {
                 source.awaitRoundAfter(20);
                 cluster.mirach(
                         "attach", "guest", "--gateway", "host8", "--migrate", "--window", "5m");
@@ -56,7 +53,7 @@ abstract class LiveMigrationCases {
                                 "target",
                                 image,
                                 "churn",
-                                disk("host8"),
+                                disk(second),
                                 "-object",
                                 KEY,
                                 "-incoming",
@@ -76,8 +73,8 @@ abstract class LiveMigrationCases {
                     assertThat(Integer.parseInt(end.group(2))).isGreaterThan(20);
                 }
             }
-            assertThat(first.process().isAlive()).isTrue();
-            assertThat(second.process().isAlive()).isTrue();
+            assertThat(first.isAlive()).isTrue();
+            assertThat(second.isAlive()).isTrue();
         }
     }
 
@@ -90,9 +87,9 @@ abstract class LiveMigrationCases {
                 .allSatisfy(e -> assertThat(e.at("/data/action").asText()).isEqualTo("stop"));
     }
 
-    private String disk(String gateway) {
+    private static String disk(Gateway gateway) {
         return "driver=luks,key-secret=key,file.driver=nbd,file.server.type=unix,file.server.path="
-                + work.resolve(gateway).resolve("nbd.sock")
+                + gateway.uri("guest").socket().orElseThrow()
                 + ",file.export=guest";
     }
 }

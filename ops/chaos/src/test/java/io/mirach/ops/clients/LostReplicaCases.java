@@ -1,19 +1,20 @@
 package io.mirach.ops.clients;
 
-import static io.mirach.ops.clients.DevCluster.awaitByCommand;
+import static io.mirach.ops.clients.TestCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.admin.PgView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,10 +32,12 @@ abstract class LostReplicaCases {
     void replicaWithADamagedLogIsSetAsideAndRebuilt() throws IOException {
         RealClient.require("nbdcopy");
         System.out.println("LostReplicaCases seed " + seed);
-        DevCluster cluster = SharedCluster.get();
-        cluster.mirach("volume", "create", "v", "--size", "16MiB");
+        TestCluster cluster = SharedCluster.get();
+        // One extent, so that one log gets enough to close a segment.
+        cluster.createVolume("v", VOLUME_BYTES, VOLUME_BYTES);
         write(cluster, 1);
-        Path segment = awaitClosedSegmentOfPg1(cluster);
+        Path segment = awaitClosedSegment(cluster);
+        cluster.expectErrors("here is lost: entry 0, .* is damaged");
         cluster.killNode(3);
         flipABit(segment);
         byte[] flipped = Files.readAllBytes(segment);
@@ -68,7 +71,7 @@ abstract class LostReplicaCases {
         assertThat(keptAside(cluster)).hasSize(1);
     }
 
-    private static void awaitHealthy(DevCluster cluster) {
+    private static void awaitHealthy(TestCluster cluster) {
         awaitByCommand()
                 .atMost(SOON)
                 .untilAsserted(
@@ -81,7 +84,7 @@ abstract class LostReplicaCases {
                         });
     }
 
-    private static List<Path> keptAside(DevCluster cluster) throws IOException {
+    private static List<Path> keptAside(TestCluster cluster) throws IOException {
         try (Stream<Path> files = Files.walk(cluster.dir(), 6)) {
             return files.filter(Files::isDirectory)
                     .filter(file -> file.getFileName().toString().matches("(lost|replaced)-.*"))
@@ -90,7 +93,7 @@ abstract class LostReplicaCases {
     }
 
     /** Whatever its exit code says of the cluster's health. */
-    private static String status(DevCluster cluster, String... options) {
+    private static String status(TestCluster cluster, String... options) {
         String[] words =
                 Stream.concat(Stream.of("status"), Stream.of(options)).toArray(String[]::new);
         return cluster.attempt(words).output();
@@ -102,12 +105,12 @@ abstract class LostReplicaCases {
         return content;
     }
 
-    private void write(DevCluster cluster, int version) throws IOException {
+    private void write(TestCluster cluster, int version) throws IOException {
         Path image = Files.write(work.resolve("written.img"), content(version));
         Command.of("nbdcopy", image.toString(), cluster.uri("v")).run(SOON);
     }
 
-    private void assertHolds(DevCluster cluster, int version) throws IOException {
+    private void assertHolds(TestCluster cluster, int version) throws IOException {
         Path copy = work.resolve("read.img");
         Files.deleteIfExists(copy);
         Command.of("nbdcopy", cluster.uri("v"), copy.toString()).run(SOON);
@@ -115,12 +118,15 @@ abstract class LostReplicaCases {
     }
 
     /** Node 3 may lag behind the majority, and the open end of its log may be torn or blank. */
-    private static Path awaitClosedSegmentOfPg1(DevCluster cluster) throws IOException {
-        Matcher group =
-                Pattern.compile("\"id\"\\s*:\\s*1,\\s*\"raftGroupId\"\\s*:\\s*\"([^\"]+)\"")
-                        .matcher(cluster.mirach("pg", "ls", "-o", "json"));
-        assertThat(group.find()).isTrue();
-        Path log = cluster.dir().resolve("node-3/raft").resolve(group.group(1)).resolve("current");
+    private static Path awaitClosedSegment(TestCluster cluster) throws IOException {
+        // Only one group has had writes.
+        UUID group =
+                cluster.admin().placementGroups().stream()
+                        .filter(each -> each.id() > 0)
+                        .max(Comparator.comparing(PgView::appliedIndex))
+                        .orElseThrow()
+                        .raftGroupId();
+        Path log = cluster.node(3).dataDir().resolve("raft/" + group + "/current");
         await().atMost(SOON).until(() -> firstClosedSegment(log).isPresent());
         return firstClosedSegment(log).orElseThrow();
     }

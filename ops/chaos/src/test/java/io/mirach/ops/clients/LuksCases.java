@@ -23,7 +23,7 @@ abstract class LuksCases {
     private static final int TEXT_BYTES = 4 << 20;
 
     @TempDir Path folder;
-    private DevCluster cluster;
+    private TestCluster cluster;
     private Clients clients = Clients.INSTALLED;
 
     /** How QEMU opens a volume. */
@@ -143,13 +143,13 @@ abstract class LuksCases {
         cluster.mirach("attach", "vault");
         Path dumps = Files.createDirectory(folder.resolve("dumps"));
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        for (ProcessHandle process : cluster.processes()) {
+        for (long pid : cluster.pids()) {
             Command.of(
                             jcmd,
-                            "" + process.pid(),
+                            "" + pid,
                             "GC.heap_dump",
                             "-all",
-                            dumps.resolve(process.pid() + ".hprof").toString())
+                            dumps.resolve(pid + ".hprof").toString())
                     .run(LIMIT);
         }
         // What is there is found.

@@ -1,14 +1,12 @@
 package io.mirach.ops.clients;
 
-import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
+import io.mirach.ops.chaos.cluster.Gateway;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Two of three nodes are gone: one gateway waits, as it does by default, and another one was told
@@ -17,24 +15,18 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class MajorityLostCases {
     private static final Duration SOON = Duration.ofMinutes(2);
 
-    @TempDir Path work;
-
     @Test
     void requestsWaitForTheMajorityOrFailWithEioAfterTheirTime() throws Exception {
         RealClient.require("qemu-io");
-        DevCluster cluster = SharedCluster.get();
-        try (Command.Running impatient =
-                cluster.startGateway("impatient-gateway", work, "io-timeout: 4s")) {
+        TestCluster cluster = SharedCluster.get();
+        try (Gateway impatient = cluster.startGateway("impatient-gateway", "io-timeout: 4s")) {
             cluster.mirach("volume", "create", "impatient", "--size", "16MiB");
             cluster.mirach("volume", "create", "unopened", "--size", "16MiB");
-            awaitByCommand()
-                    .atMost(SOON)
-                    .until(() -> cluster.mirach("gateway", "ls").contains("impatient-gateway"));
             // Ordered ones stay attached: without a majority nothing can be attached anew.
-            cluster.mirach("attach", "demo", "--gateway", "dev-gateway");
+            cluster.mirach("attach", "demo", "--gateway", cluster.gateway().name());
             cluster.mirach("attach", "impatient", "--gateway", "impatient-gateway");
             String waiting = cluster.uri("demo");
-            String limited = "nbd+unix:///impatient?socket=" + work.resolve("nbd.sock");
+            String limited = impatient.uriText("impatient");
             qemuIo(Clients.NEWEST, limited, "write -P 1 0 64k").run(SOON);
 
             cluster.killNode(2);
@@ -65,7 +57,7 @@ abstract class MajorityLostCases {
             // What was given up may have taken effect meanwhile; never after this one.
             qemuIo(limited, "write -P 4 0 64k").run(SOON);
             qemuIo(limited, "read -P 4 0 64k").run(SOON);
-            assertThat(impatient.process().isAlive()).isTrue();
+            assertThat(impatient.isAlive()).isTrue();
         }
     }
 

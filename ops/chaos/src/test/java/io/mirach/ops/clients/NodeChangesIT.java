@@ -1,13 +1,18 @@
 package io.mirach.ops.clients;
 
-import static io.mirach.ops.clients.DevCluster.awaitByCommand;
+import static io.mirach.ops.clients.TestCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.model.Volume;
+import io.mirach.ops.chaos.cluster.Cluster;
+import io.mirach.ops.chaos.cluster.ClusterNode;
+import io.mirach.ops.chaos.cluster.Network;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -27,64 +32,84 @@ class NodeChangesIT {
     @Test
     void clientNoticesNothingOfNodesThatRestartComeAndGo() throws Exception {
         RealClient.require("fio");
-        try (DevCluster cluster = DevCluster.start()) {
-            cluster.mirach("volume", "create", "v", "--size", "2MiB");
+        try (TestCluster cluster = new TestCluster(work)) {
+            cluster.start();
+            // In all placement groups.
+            cluster.createVolume("v", 2 << 20, Volume.MIN_EXTENT_BYTES);
             try (Rewriter client = new Rewriter(cluster)) {
                 restartOneByOne(cluster, client);
+
                 Command.Running added = startFourth(cluster);
-                try {
-                    cluster.mirach("node", "add", httpOf4(cluster));
-                    assertThat(replicas(cluster, 2)).isEqualTo(2);
-                    Command.Result drained = cluster.attempt("node", "drain", "node-2");
-                    assertThat(drained.output()).contains("node-2 is empty");
-                    assertThat(replicas(cluster, 4)).isEqualTo(2);
-                    awaitRemoved(cluster, "node-2");
-                    cluster.killNode(2);
-                    assertWhole(cluster);
+                cluster.mirach("node", "add", httpOf4(cluster));
+                assertThat(replicas(cluster, 2)).isPositive();
+                assertThat(cluster.mirach("node", "drain", "node-2")).contains("node-2 is empty");
+                assertThat(replicas(cluster, 2)).isZero();
+                awaitRemoved(cluster, "node-2");
+                cluster.killNode(2);
+                assertWhole(cluster);
 
-                    added.process().destroyForcibly().onExit().join();
-                    deleteAll(work.resolve("node-4"));
-                    added = startFourth(cluster);
-                    assertThat(cluster.attempt("node", "add", httpOf4(cluster)).output())
-                            .contains("CONFLICT", "--replace");
-                    awaitAdded(cluster);
-                    assertWhole(cluster);
-                    client.awaitFurtherRound();
+                added.process().destroyForcibly().onExit().join();
+                deleteAll(work.resolve("node-4"));
+                startFourth(cluster);
+                assertThat(cluster.attempt("node", "add", httpOf4(cluster)).output())
+                        .contains("CONFLICT", "--replace");
+                awaitAdded(cluster);
+                assertWhole(cluster);
 
-                    // What was made anew is needed for every majority now.
-                    cluster.killNode(1);
-                    client.awaitFurtherRound();
-                    client.close();
-                } finally {
-                    added.close();
-                }
+                client.awaitFurtherRound();
+                // What was made anew is needed for every majority now.
+                cluster.killNode(1);
+                client.awaitFurtherRound();
             }
         }
     }
 
-    private static void restartOneByOne(DevCluster cluster, Rewriter client) {
-        List<Long> before = cluster.processes().stream().map(ProcessHandle::pid).toList();
-
-        String told =
+    /** The restart command names the node in a file, and waits until this test has deleted it. */
+    private void restartOneByOne(TestCluster cluster, Rewriter client) throws Exception {
+        String command = "f=%s/{node}.restart; touch $f; while [ -e $f ]; do sleep 0.1; done";
+        List<ClusterNode> left = new ArrayList<>(cluster.processes().nodes());
+        try (Command.Running rolling =
                 cluster.command(
                                 "node",
                                 "restart",
                                 "--rolling",
                                 "--command",
-                                "n={node}; " + cluster.devCommand() + " node restart ${n#node-}")
-                        .run(Duration.ofMinutes(5));
-        assertThat(told)
-                .contains("node-1 is restarted", "node-2 is restarted", "node-3 is restarted");
+                                command.formatted(work))
+                        .start()) {
+            while (!left.isEmpty()) {
+                ClusterNode next =
+                        await().atMost(SOON)
+                                .failFast(
+                                        () ->
+                                                assertThat(rolling.process().isAlive())
+                                                        .as(rolling.output())
+                                                        .isTrue())
+                                .until(
+                                        () ->
+                                                left.stream()
+                                                        .filter(node -> Files.exists(order(node)))
+                                                        .findAny(),
+                                        Optional::isPresent)
+                                .orElseThrow();
+                next.stop();
+                cluster.startNode(next.number());
+                Files.delete(order(next));
+                left.remove(next);
+            }
+            Command.Result told = rolling.end(SOON);
+            assertThat(told.exitCode()).as(told.output()).isZero();
+            assertThat(told.output())
+                    .contains("node-1 is restarted", "node-2 is restarted", "node-3 is restarted");
+        }
         client.awaitFurtherRound();
-        // All but the gateway.
-        assertThat(cluster.processes().stream().map(ProcessHandle::pid))
-                .hasSize(before.size())
-                .filteredOn(before::contains)
-                .hasSize(1);
         assertThat(cluster.mirach("status")).contains("health       OK");
     }
 
-    private static void awaitRemoved(DevCluster cluster, String node) {
+    private Path order(ClusterNode node) {
+        return work.resolve(node.name() + ".restart");
+    }
+
+    private static void awaitRemoved(TestCluster cluster, String node) {
         awaitByCommand()
                 .atMost(SOON)
                 .untilAsserted(
@@ -94,7 +119,7 @@ class NodeChangesIT {
     }
 
     /** Only once the cluster has noticed that the node as it was is gone. */
-    private static void awaitAdded(DevCluster cluster) {
+    private static void awaitAdded(TestCluster cluster) {
         awaitByCommand()
                 .atMost(SOON)
                 .untilAsserted(
@@ -109,22 +134,22 @@ class NodeChangesIT {
                                         .contains("is in service"));
     }
 
-    private static String httpOf4(DevCluster cluster) {
-        return "127.0.0.1:" + (cluster.basePort() + 37);
+    private static String httpOf4(TestCluster cluster) {
+        return cluster.processes().network().httpAddress(4);
     }
 
-    private Command.Running startFourth(DevCluster cluster) throws IOException {
-        Path config = work.resolve("node-4.yaml");
-        Files.write(
-                config,
-                List.of(
-                        "name: node-4",
+    private Command.Running startFourth(TestCluster cluster) throws IOException {
+        Network network = cluster.processes().network();
+        Path config =
+                cluster.writeConfig(
+                        "node-4",
                         "data-dirs: [" + work.resolve("node-4") + "]",
-                        "native-address: 127.0.0.1:" + (cluster.basePort() + 36),
-                        "http-address: " + httpOf4(cluster),
-                        "raft-address: 127.0.0.1:" + (cluster.basePort() + 38)));
+                        "native-address: " + network.nativeAddress(4),
+                        "http-address: " + network.httpAddress(4),
+                        "raft-address: " + network.raftAddress(4),
+                        "limits: {busy-poll: false}");
         Command.Running running =
-                cluster.command("node", "start", "--config", config.toString()).start();
+                cluster.startProcess(TestCluster.QUICK_START, "node start --config " + config);
         await().atMost(SOON)
                 .untilAsserted(() -> assertThat(running.output()).contains("serves HTTP"));
         return running;
@@ -138,7 +163,7 @@ class NodeChangesIT {
         }
     }
 
-    private static int replicas(DevCluster cluster, int node) {
+    private static int replicas(TestCluster cluster, int node) {
         return cluster.mirach("node", "ls")
                 .lines()
                 .filter(line -> line.startsWith("node-" + node + " "))
@@ -148,13 +173,13 @@ class NodeChangesIT {
     }
 
     /** All groups are whole, on other nodes than before, and equal. */
-    private static void assertWhole(DevCluster cluster) {
+    private static void assertWhole(TestCluster cluster) {
         awaitByCommand()
                 .atMost(SOON)
                 .untilAsserted(
                         () ->
                                 assertThat(cluster.mirach("pg", "ls").lines().skip(1))
-                                        .hasSize(2)
+                                        .hasSizeGreaterThan(Cluster.DEFAULT_GROUPS)
                                         .allMatch(
                                                 line ->
                                                         line.contains("HEALTHY")
@@ -162,18 +187,18 @@ class NodeChangesIT {
                                                                 && line.contains("node-3")
                                                                 && line.contains("node-4")
                                                                 && !line.contains("moves")));
-        assertThat(cluster.mirach("pg", "verify", "all")).contains("pg1: EQUAL");
+        assertThat(cluster.mirach("pg", "verify", "all")).contains("pg1: EQUAL", "pg8: EQUAL");
     }
 
     /** Writes the volume and reads it back, over and over, at a pace that leaves CPU to others. */
     private final class Rewriter implements AutoCloseable {
-        private final DevCluster cluster;
+        private final TestCluster cluster;
         private final Thread thread = new Thread(this::run, "rewriter");
         private volatile boolean stopped;
         private volatile int rounds;
         private volatile Optional<Throwable> failure = Optional.empty();
 
-        Rewriter(DevCluster cluster) {
+        Rewriter(TestCluster cluster) {
             this.cluster = cluster;
             thread.start();
         }

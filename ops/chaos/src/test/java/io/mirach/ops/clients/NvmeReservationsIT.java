@@ -6,23 +6,19 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.ReservationsView.RegistrantView;
-import io.mirach.cli.CliClock;
 import io.mirach.host.HostIdentity;
 import io.mirach.host.NvmeHost;
 import io.mirach.model.Attachment;
 import io.mirach.model.NvmeAddress;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
-import io.mirach.ops.chaos.cluster.Equipment;
 import io.mirach.ops.chaos.cluster.Gateway;
 import io.mirach.ops.chaos.cluster.Guest;
-import io.mirach.ops.chaos.cluster.LoopbackNetwork;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -118,16 +114,9 @@ class NvmeReservationsIT {
     void noWriteOfAPreemptedHostLands() throws Exception {
         Optional<String> missing = Guest.unavailable(Guest.NEWEST);
         assumeTrue(missing.isEmpty(), missing.orElse(""));
-        Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
-        try (Cluster started =
-                new Cluster(
-                        new LoopbackNetwork(5, "not needed"),
-                        3,
-                        3,
-                        Equipment.build(launcher, folder, Set.of()),
-                        CliClock.system())) {
-            cluster = started;
-            cluster.startClosed();
+        try (TestCluster closed = new TestCluster(folder)) {
+            cluster = closed.processes();
+            closed.form(true);
             Host one = new Host(1);
             Host two = new Host(2);
             cluster.createVolume("db", 16 << 20, 64 << 10);

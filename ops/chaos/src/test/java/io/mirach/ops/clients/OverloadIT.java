@@ -13,10 +13,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * 64 connections push writes of 32 MiB in all, each, through the gateway and then straight to a
@@ -31,18 +31,20 @@ class OverloadIT {
     private static final long MAX_PEAK_BYTES = 1400L << 20;
 
     @Test
-    void memoryStaysBoundedAndEveryoneIsServedThoughAReplicaIsStopped() throws Exception {
-        try (DevCluster cluster = DevCluster.startAsUsersDo()) {
-            List<Long> pids = pids(cluster);
-            ProcessHandle stopped = node(cluster, 3);
-            signal("STOP", stopped);
+    void memoryStaysBoundedAndEveryoneIsServedThoughAReplicaIsStopped(@TempDir Path folder)
+            throws Exception {
+        try (TestCluster cluster = new TestCluster(folder, "")) {
+            cluster.start();
+            List<Long> pids = cluster.pids();
+            cluster.mirach("volume", "create", "demo", "--size", "10GiB");
+            cluster.node(3).pause();
             try {
                 pushThroughTheGateway(cluster);
                 pushToANode(cluster);
             } finally {
-                signal("CONT", stopped);
+                cluster.node(3).resume();
             }
-            assertThat(pids(cluster)).as("all live on").isEqualTo(pids);
+            assertThat(cluster.pids()).as("all live on").isEqualTo(pids);
             for (long pid : pids) {
                 assertThat(peakBytes(pid)).as("peak memory of " + pid).isLessThan(MAX_PEAK_BYTES);
             }
@@ -54,8 +56,8 @@ class OverloadIT {
         }
     }
 
-    private static void pushThroughTheGateway(DevCluster cluster) throws Exception {
-        NbdUriParts demo = NbdUriParts.parse("nbd://127.0.0.1:" + cluster.basePort() + "/demo");
+    private static void pushThroughTheGateway(TestCluster cluster) throws Exception {
+        NbdUriParts demo = cluster.gateway().tcpUri("demo");
         try (LargeNbdWrites writes = new LargeNbdWrites(demo, CONNECTIONS - 1, 4)) {
             long start = System.nanoTime();
             writes.start();
@@ -68,9 +70,9 @@ class OverloadIT {
         }
     }
 
-    private static void pushToANode(DevCluster cluster) throws Exception {
+    private static void pushToANode(TestCluster cluster) throws Exception {
         cluster.mirach("volume", "create", "pushed", "--size", "16MiB");
-        List<String> endpoints = Arrays.asList(cluster.endpoints().split(","));
+        List<String> endpoints = cluster.processes().endpoints();
         MirachClientConfig config =
                 MirachClientConfig.of(endpoints, "overload", "localhost", "overload");
         try (MirachClient client = MirachClients.connect(config).get(60, TimeUnit.SECONDS)) {
@@ -100,19 +102,6 @@ class OverloadIT {
         System.out.printf(
                 "%s: %d MiB acknowledged in %.1f s%n",
                 what, mebibytes, (System.nanoTime() - startNanos) / 1e9);
-    }
-
-    private static List<Long> pids(DevCluster cluster) {
-        return cluster.processes().stream().map(ProcessHandle::pid).sorted().toList();
-    }
-
-    private static ProcessHandle node(DevCluster cluster, int number) throws IOException {
-        Path file = cluster.dir().resolve("node-" + number + ".pid");
-        return ProcessHandle.of(Long.parseLong(Files.readString(file).strip())).orElseThrow();
-    }
-
-    private static void signal(String name, ProcessHandle process) {
-        Command.of("kill", "-" + name, Long.toString(process.pid())).run(Duration.ofSeconds(10));
     }
 
     /** The most that the process had in memory at once, of all kinds: heap, buffers, RocksDB. */

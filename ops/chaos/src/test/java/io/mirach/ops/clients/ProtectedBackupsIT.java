@@ -79,7 +79,6 @@ class ProtectedBackupsIT {
     }
 
     private void start() throws Exception {
-        site.startNodes();
         vault.start();
         s3.start();
         address = s3.makeBucket(BUCKET, true);
@@ -374,7 +373,7 @@ class ProtectedBackupsIT {
     }
 
     private static void eventually(ThrowingRunnable assertion) {
-        DevCluster.awaitByCommand().atMost(LIMIT).untilAsserted(assertion);
+        TestCluster.awaitByCommand().atMost(LIMIT).untilAsserted(assertion);
     }
 
     private static String found(String pattern, String text) {

@@ -23,7 +23,7 @@ abstract class QemuGuestCases {
     @Test
     void aGuestReadsAfterARebootWhatItWroteBefore() {
         GuestImage image = GuestImage.pack(work);
-        DevCluster cluster = SharedCluster.get();
+        TestCluster cluster = SharedCluster.get();
         cluster.mirach("volume", "create", "rebooted", "--size", "2GiB");
         String written = boot(Clients.INSTALLED, image, cluster.uri("rebooted"), "write");
         String read = boot(Clients.NEWEST, image, cluster.uri("rebooted"), "read");

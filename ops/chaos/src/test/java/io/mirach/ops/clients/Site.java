@@ -10,40 +10,36 @@ import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.model.Attachment;
-import io.mirach.protocol.HttpEndpoint;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 
-/** A dev cluster as one of two sites: its commands, and the content of its volumes. */
+/** An open cluster as one of two sites: its commands, and the content of its volumes. */
 final class Site implements AutoCloseable {
     private static final int STEP_BYTES = 1 << 20;
 
-    final DevCluster cluster = DevCluster.unstarted();
+    final TestCluster cluster;
 
-    /** With credentials for the store paris. Returns the file of its key, if it names one. */
-    Optional<Path> start(Path credentials) {
-        String said = cluster.startAll("--size", "16MiB");
-        try {
-            // The file ends with the section 'backups'.
-            Files.writeString(
-                    cluster.dir().resolve("gateway.yaml"),
-                    "  stores: {paris: {credentials-file: " + credentials + "}}\n",
-                    StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        cluster.restartGateway();
-        return said.lines()
-                .filter(line -> line.endsWith(".key"))
-                .map(line -> Path.of(line.strip()))
-                .findFirst();
+    Site(Path folder) throws IOException {
+        cluster = new TestCluster(Files.createDirectory(folder));
+    }
+
+    /** With credentials for the store paris. Returns the file of its key. */
+    Path start(Path credentials) {
+        Path keys = cluster.dir().resolve("keys");
+        cluster.start(
+                "backups: {keys: %s, stores: {paris: {credentials-file: %s}}}"
+                        .formatted(keys, credentials));
+        String key =
+                mirach("key create --keys " + keys)
+                        .replaceFirst("(?s).*(file-[0-9a-f]{32}).*", "$1");
+        TestCluster.awaitByCommand()
+                .atMost(TestCluster.START_LIMIT)
+                .until(() -> !backups().summary().workers().isEmpty());
+        mirach("key check " + key + " --keys " + keys);
+        return keys.resolve(key + ".key");
     }
 
     /** It must succeed. Prints how long it took. */
@@ -62,7 +58,7 @@ final class Site implements AutoCloseable {
     }
 
     AdminClient admin() {
-        return new AdminClient(HttpEndpoint.parseList(cluster.endpoints()));
+        return cluster.admin();
     }
 
     BackupClient backups() {
@@ -83,7 +79,7 @@ final class Site implements AutoCloseable {
     MirachClient connect() {
         return MirachClients.connect(
                         MirachClientConfig.of(
-                                List.of(cluster.endpoints().split(",")),
+                                cluster.processes().endpoints(),
                                 "guest",
                                 "host",
                                 new UUID(1, 1).toString()))
@@ -112,9 +108,10 @@ final class Site implements AutoCloseable {
 
     /** Kills it, and deletes all its files. */
     @Override
-    public void close() {
+    public void close() throws IOException {
         if (Files.exists(cluster.dir())) {
             cluster.close();
+            Command.of("rm", "-r", cluster.dir().toString()).run(TestCluster.START_LIMIT);
         }
     }
 }

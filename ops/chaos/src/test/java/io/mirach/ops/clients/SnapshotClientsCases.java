@@ -24,7 +24,7 @@ abstract class SnapshotClientsCases {
         RealClient.require("qemu-img", "qemu-io", "nbdinfo");
         clients = chosen;
         name = clients.own("db");
-        DevCluster cluster = SharedCluster.get();
+        TestCluster cluster = SharedCluster.get();
         cluster.mirach("volume", "create", name, "--size", "10GiB");
         String volume = cluster.uri(name);
         qemuIo(volume, "write -P 1 0 1M");
@@ -64,7 +64,7 @@ abstract class SnapshotClientsCases {
     }
 
     /** To backup programs as QEMU does it, and to our own export and import. */
-    private void whatChangedIsToldAndApplied(DevCluster cluster) {
+    private void whatChangedIsToldAndApplied(TestCluster cluster) {
         assertThat(
                         clients.command("nbdinfo", "--map=qemu:dirty-bitmap:one", cluster.uri(name))
                                 .run(LIMIT))
@@ -103,7 +103,7 @@ abstract class SnapshotClientsCases {
     }
 
     /** The volume has 3 in its first MiB, where its snapshot has 1. */
-    private void clonesAndRollback(DevCluster cluster) throws Exception {
+    private void clonesAndRollback(TestCluster cluster) throws Exception {
         cluster.mirach("volume", "clone", name + "@one", clients.own("clone"), "--size", "20GiB");
         String clone = cluster.uri(clients.own("clone"));
         qemuIo(clone, "read -P 1 0 1M");

@@ -25,15 +25,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 
 /**
- * Backups and a standby between two dev clusters, by a real S3 server. One test, since each start
- * takes its time.
+ * Backups and a standby between two clusters, by a real S3 server. One test, since each start takes
+ * its time.
  */
 class TwoSitesIT {
     private static final String BUCKET = "backups";
@@ -43,20 +43,12 @@ class TwoSitesIT {
     @TempDir Path temp;
 
     private final Random random = new Random(1);
-    private final Site first = new Site();
-    private final Site second = new Site();
-    private S3Server s3;
+    @AutoClose private Site first;
+    @AutoClose private Site second;
+    @AutoClose private S3Server s3;
     private String store;
     // The first site's key, at the second.
     private Path key;
-
-    @AfterEach
-    void stop() {
-        try (first;
-                S3Server server = s3) {
-            second.close();
-        }
-    }
 
     @Test
     @Timeout(900)
@@ -64,6 +56,8 @@ class TwoSitesIT {
         RealClient.requirePythonModules("cryptography, zstandard");
         RealClient.require(S3Server.Kind.chosen().program());
         s3 = new S3Server(S3Server.Kind.chosen(), temp.resolve("s3"));
+        first = new Site(temp.resolve("first"));
+        second = new Site(temp.resolve("second"));
         s3.start();
         store = s3.makeBucket(BUCKET, false);
         List<CompletableFuture<Path>> starts =
@@ -71,9 +65,7 @@ class TwoSitesIT {
                         .map(
                                 site ->
                                         CompletableFuture.supplyAsync(
-                                                () ->
-                                                        site.start(s3.credentialsFile())
-                                                                .orElseThrow()))
+                                                () -> site.start(s3.credentialsFile())))
                         .toList();
         CompletableFuture.allOf(starts.get(0), starts.get(1)).join();
         Path firstKey = starts.get(0).join();
@@ -110,7 +102,7 @@ class TwoSitesIT {
         }
         Command.of(
                         "/usr/bin/python3",
-                        DevCluster.projectDir().resolve("ops/backup/read_backup.py").toString(),
+                        TestCluster.projectDir().resolve("ops/backup/read_backup.py").toString(),
                         temp.resolve(chain).toString(),
                         key.toString(),
                         image.toString())
@@ -235,7 +227,7 @@ class TwoSitesIT {
     private void failBack() {
         second.write("db-data", 20 * MIB, noise(10));
         second.mirach("backup now db-data");
-        first.start(s3.credentialsFile());
+        first.cluster.heal();
         await().until(() -> first.cluster.attempt("status").output().contains("SPLIT_BRAIN"));
         first.write("db-log", 0, noise(1));
         byte[] own = first.read("db-data");
@@ -318,6 +310,6 @@ class TwoSitesIT {
     }
 
     private static ConditionFactory await() {
-        return DevCluster.awaitByCommand().atMost(LIMIT);
+        return TestCluster.awaitByCommand().atMost(LIMIT);
     }
 }

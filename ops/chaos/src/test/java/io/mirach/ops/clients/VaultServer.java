@@ -58,7 +58,8 @@ final class VaultServer implements AutoCloseable {
     String token(String policy) throws IOException, InterruptedException {
         Matcher text =
                 Pattern.compile("(?s)vault policy write " + policy + " - <<EOF\n(.*?)EOF")
-                        .matcher(Files.readString(DevCluster.projectDir().resolve("docs/keys.md")));
+                        .matcher(
+                                Files.readString(TestCluster.projectDir().resolve("docs/keys.md")));
         assertThat(text.find()).isTrue();
         post("sys/policies/acl/" + policy, Map.of("policy", text.group(1)));
         return post(

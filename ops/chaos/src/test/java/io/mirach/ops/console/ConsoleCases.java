@@ -13,9 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -32,7 +30,7 @@ abstract class ConsoleCases {
     /** This property adds a time limit that holds only on an idle machine. */
     private static final String THOROUGH = "mirach.thorough";
 
-    ConsoleCluster cluster;
+    @AutoClose ConsoleCluster cluster;
     @AutoClose Chromium chromium;
 
     void form(Path folder, boolean closed) throws IOException {
@@ -46,11 +44,6 @@ abstract class ConsoleCases {
                         + MARKUP
                         + "'");
         cluster.mirach("snapshot create marked@night");
-    }
-
-    @AfterAll
-    void stop() {
-        Optional.ofNullable(cluster).ifPresent(ConsoleCluster::close);
     }
 
     /** At node 1, as the administrator. */

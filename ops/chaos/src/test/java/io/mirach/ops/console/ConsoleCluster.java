@@ -8,8 +8,8 @@ import io.mirach.admin.HostOrderRequest;
 import io.mirach.cli.CliContext;
 import io.mirach.model.Attachment;
 import io.mirach.ops.clients.Command;
-import io.mirach.ops.clients.ProcessCluster;
 import io.mirach.ops.clients.Terminal;
+import io.mirach.ops.clients.TestCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -26,53 +26,53 @@ final class ConsoleCluster implements AutoCloseable {
 
     private final Path folder;
     private final boolean closed;
-    private final ProcessCluster processes;
+    private final TestCluster cluster;
     private final Map<String, String> environment = new HashMap<>();
     private final Terminal terminal;
 
     ConsoleCluster(Path folder, boolean closed) {
         this.folder = folder;
         this.closed = closed;
-        this.processes = new ProcessCluster(folder, closed);
+        this.cluster = new TestCluster(folder);
         this.terminal = new Terminal(folder, environment);
-        environment.put(CliContext.ENDPOINT_VARIABLE, processes.endpoints());
+        environment.put(CliContext.ENDPOINT_VARIABLE, cluster.endpoints());
     }
 
     void form() throws IOException {
-        processes.startNodes();
         Path gateway =
-                processes.configure(
+                cluster.writeConfig(
                         "hv",
-                        "endpoints: [" + processes.endpoints().replace(",", ", ") + "]",
+                        "endpoints: [" + cluster.endpoints().replace(",", ", ") + "]",
                         "listen: [unix://"
                                 + folder.resolve("nbd.sock")
-                                + ", nvme://127.0.0.1:"
-                                + processes.sparePort()
+                                + ", nvme://"
+                                + cluster.processes().network().nativeAddress(4)
                                 + "]",
                         "auto-attach: " + !closed,
+                        "limits: {busy-poll: false}",
                         closed ? "" : "backups: {keys: " + folder.resolve("keys") + "}",
                         "state-dir: " + folder.resolve("state-hv"));
-        processes.form(3);
+        cluster.form(closed);
         if (closed) {
             environment.put("MIRACH_TOKEN", asRoot(1, "token create alice --role admin"));
-            environment.put("MIRACH_CA", processes.saveAuthority().toString());
+            environment.put("MIRACH_CA", cluster.saveAuthority().toString());
             String join = Terminal.printedCommands(mirach("gateway add hv")).get(0);
             mirach(join + " --config " + gateway);
         }
-        processes.start(ProcessCluster.QUICK_START, "gateway start --config " + gateway);
+        cluster.startProcess(TestCluster.QUICK_START, "gateway start --config " + gateway);
         awaitOutput("gateway ls -o json", "\"UP\"");
     }
 
     void startNode(int node) {
-        processes.startNode(node);
+        cluster.startNode(node);
     }
 
     void killNode(int node) {
-        processes.killNode(node);
+        cluster.killNode(node);
     }
 
     String address(int node) {
-        return processes.address(node);
+        return cluster.processes().network().httpAddress(node);
     }
 
     String nbdUri(String volume) {
@@ -101,11 +101,11 @@ final class ConsoleCluster implements AutoCloseable {
     }
 
     Path authority() {
-        return processes.authority();
+        return cluster.authority();
     }
 
     String asRoot(int node, String line) {
-        return processes.asRoot(node, line);
+        return cluster.asRoot(node, line);
     }
 
     /** Runs a command, which must succeed, and returns its standard output. */
@@ -146,7 +146,7 @@ final class ConsoleCluster implements AutoCloseable {
     }
 
     @Override
-    public void close() {
-        processes.close();
+    public void close() throws IOException {
+        cluster.close();
     }
 }

@@ -3,8 +3,8 @@ package io.mirach.ops.csi;
 import io.mirach.admin.AdminClient;
 import io.mirach.cli.CliContext;
 import io.mirach.ops.clients.Command;
-import io.mirach.ops.clients.ProcessCluster;
 import io.mirach.ops.clients.Terminal;
+import io.mirach.ops.clients.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,16 +18,15 @@ final class CsiCluster implements AutoCloseable {
     static final Duration LIMIT = Duration.ofMinutes(5);
 
     final Path folder;
-    private final ProcessCluster processes;
+    private final TestCluster processes;
 
     CsiCluster(Path folder) {
         this.folder = folder;
-        this.processes = new ProcessCluster(folder, true);
+        this.processes = new TestCluster(folder);
     }
 
     void form() throws IOException {
-        processes.startNodes();
-        processes.form(2);
+        processes.form(true);
         processes.saveAuthority();
         asRoot(3, "project set k8s");
         Files.writeString(folder.resolve("token"), token("csi", "k8s"));
@@ -88,7 +87,7 @@ final class CsiCluster implements AutoCloseable {
     }
 
     Command.Running start(String line) {
-        return processes.start(ProcessCluster.QUICK_START, line);
+        return processes.startProcess(TestCluster.QUICK_START, line);
     }
 
     static void signal(String signal, Command.Running running) {
@@ -96,7 +95,7 @@ final class CsiCluster implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         processes.close();
     }
 }

@@ -8,7 +8,6 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.VerificationView;
-import io.mirach.admin.VerificationView.Verdict;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.cli.CliClock;
@@ -48,7 +47,11 @@ public final class Cluster implements AutoCloseable {
 
     public static final int MAX_DIRS_PER_NODE = 4;
 
-    private static final Duration LOOK_INTERVAL = Duration.ofMillis(50);
+    /** As many as {@code cluster init} makes on three disks. */
+    public static final int DEFAULT_GROUPS = 8;
+
+    private static final long FIRST_LOOK_MS = 50;
+    private static final long LAST_LOOK_MS = 500;
     private static final Duration ADMIN_READ_LIMIT = Duration.ofSeconds(3);
 
     private final Network network;
@@ -65,6 +68,7 @@ public final class Cluster implements AutoCloseable {
     private volatile Optional<Credentials> administrator = Optional.empty();
     private volatile AdminClient admin;
     private boolean zoned;
+    private boolean autoscaled;
 
     /** With one data dir for each node. */
     public Cluster(
@@ -140,12 +144,17 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
+    /** The same for NBD alone, on this machine. */
+    public Gateway newGateway(String name, Path folder) {
+        return newGateway(name, List.of(), folder, Optional.empty());
+    }
+
     /** A backup worker, with these lines in its configuration. */
     public Gateway newWorker(String name, String settings) throws IOException {
         Path folder = Files.createDirectory(equipment.folder().resolve(name));
         Gateway worker =
                 new Gateway(name, List.of(), equipment, folder, endpoints(), Optional.empty());
-        worker.configure(endpoints(), settings);
+        worker.configure(settings);
         return join(worker, Joining.asWorker(name));
     }
 
@@ -161,6 +170,11 @@ public final class Cluster implements AutoCloseable {
             Joining.joinGateway(admin, grant, gateway.stateDir());
         }
         return gateway;
+    }
+
+    /** Whether the gateway has announced itself. */
+    public boolean knows(Gateway gateway) {
+        return admin.gateways().stream().anyMatch(known -> known.name().equals(gateway.name()));
     }
 
     /** Begins to boot; it ends with the cluster. */
@@ -224,6 +238,16 @@ public final class Cluster implements AutoCloseable {
         nodes.forEach(node -> node.setZone(ZonedPool.zoneOf(node)));
     }
 
+    /** Before the start: the cluster chooses its groups. See {@link ClusterNode#useDefaults}. */
+    public void useDefaults(String javaOptions) {
+        autoscaled = true;
+        nodes.forEach(node -> node.useDefaults(javaOptions));
+    }
+
+    private int groupsAtInit() {
+        return autoscaled ? 0 : zoned ? 1 : placementGroups;
+    }
+
     public boolean isZoned() {
         return zoned;
     }
@@ -234,7 +258,7 @@ public final class Cluster implements AutoCloseable {
         for (ClusterNode node : nodes) {
             awaitAnswer(node);
         }
-        admin.initCluster(new InitRequest(endpoints(), zoned ? 1 : placementGroups));
+        admin.initCluster(new InitRequest(endpoints(), groupsAtInit()));
         finishStart();
     }
 
@@ -245,7 +269,7 @@ public final class Cluster implements AutoCloseable {
         for (ClusterNode node : nodes) {
             await(node.name() + " to answer", () -> !node.adminSocket().node().initialised());
         }
-        administrator = Optional.of(Joining.found(nodes, zoned ? 1 : placementGroups));
+        administrator = Optional.of(Joining.found(nodes, groupsAtInit()));
         admin = clientOf(endpoints());
         finishStart();
     }
@@ -393,22 +417,7 @@ public final class Cluster implements AutoCloseable {
      * same entry; waits for those that lag, are lost or are made anew.
      */
     public List<Violation> compareReplicas() throws InterruptedException {
-        List<Violation> found = new ArrayList<>();
-        for (int group = 1; group <= placementGroupCount(); group++) {
-            VerificationView view = compareReplicas(group);
-            if (view.verdict() != Verdict.EQUAL) {
-                found.add(
-                        new Violation(
-                                "the replicas of placement group "
-                                        + group
-                                        + " are "
-                                        + view.verdict()
-                                        + ": "
-                                        + view.replicas(),
-                                List.of()));
-            }
-        }
-        return found;
+        return Comparison.ofAll(this);
     }
 
     /** Of one group: EQUAL, DIFFERENT or DAMAGED. */
@@ -443,9 +452,9 @@ public final class Cluster implements AutoCloseable {
 
     void await(String what, Duration limit, Condition condition, Supplier<String> sight)
             throws InterruptedException {
-        long deadline = clock.nanoTime() + limit.toNanos();
+        long begun = clock.nanoTime();
         Optional<MirachException> last = Optional.empty();
-        while (clock.nanoTime() - deadline < 0) {
+        while (clock.nanoTime() - begun < limit.toNanos()) {
             for (ClusterNode node : nodes) {
                 if (node.shouldRun() && !node.isAlive()) {
                     throw new ChaosException(node.end());
@@ -459,7 +468,9 @@ public final class Cluster implements AutoCloseable {
             } catch (MirachException e) {
                 last = Optional.of(e);
             }
-            clock.pause(LOOK_INTERVAL);
+            // Each look costs the nodes CPU time, and so delays what is waited for.
+            long tenthMs = (clock.nanoTime() - begun) / 10_000_000;
+            clock.pause(Duration.ofMillis(Math.min(FIRST_LOOK_MS + tenthMs, LAST_LOOK_MS)));
         }
         throw new ChaosException(
                 "waited "

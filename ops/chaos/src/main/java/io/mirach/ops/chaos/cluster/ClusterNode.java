@@ -50,6 +50,8 @@ public final class ClusterNode {
     private final List<PowerLossDisk> disks;
     private volatile Optional<Process> process = Optional.empty();
     private int diskMib = SMALL_DISK_MIB;
+    // In place of those that make it small.
+    private Optional<String> javaOptions = Optional.empty();
     // Until it is killed on purpose.
     private boolean shouldRun;
     // Guarded by this.
@@ -95,7 +97,7 @@ public final class ClusterNode {
                     zone: chaos
                     rack: rack-%d
                     # So that blocks come to files within a run, and a node can fall behind.
-                    limits: {write-buffers: %dMiB, raft-log: 16MiB}
+                    limits: {write-buffers: %dMiB, raft-log: 16MiB, busy-poll: false}
                     """
                             .formatted(
                                     name(),
@@ -140,7 +142,7 @@ public final class ClusterNode {
         return MAX_HEAP_MIB + (dirCount() - 1) * HEAP_MIB_PER_FURTHER_DIR;
     }
 
-    private Path stateDir() {
+    public Path stateDir() {
         return folder.resolve(name() + "-state");
     }
 
@@ -156,6 +158,15 @@ public final class ClusterNode {
     /** Before its first start. */
     void setZone(String zone) {
         reconfigure(text -> text.replace("zone: chaos", "zone: " + zone));
+    }
+
+    /**
+     * Before its first start: it has the limits and the memory that operators get. Only it does not
+     * poll, since several nodes share a core.
+     */
+    void useDefaults(String options) {
+        javaOptions = Optional.of(options);
+        reconfigure(text -> text.replaceAll("(?s)# So that.*?}", "limits: {busy-poll: false}"));
     }
 
     /** Before its first start. Its replicas are then compared at full speed. */
@@ -211,12 +222,11 @@ public final class ClusterNode {
         ProcessBuilder builder = inBackground(command, log);
         builder.environment()
                 .putAll(equipment.environment(diskOrder(), clockFile(), lookupOrder()));
+        String small = JAVA_OPTIONS.formatted(heapMib()) + (hasLargeDisk() ? "" : SMALL_PIECES);
         builder.environment()
                 .put(
                         "MIRACH_JAVA_OPTS",
-                        JAVA_OPTIONS.formatted(heapMib())
-                                + (hasLargeDisk() ? "" : SMALL_PIECES)
-                                + equipment.hostNames().javaOptions());
+                        javaOptions.orElse(small) + equipment.hostNames().javaOptions());
         try {
             synchronized (this) {
                 if (destroyed) {

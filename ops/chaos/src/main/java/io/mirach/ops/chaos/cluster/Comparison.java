@@ -3,7 +3,10 @@ package io.mirach.ops.chaos.cluster;
 import io.mirach.admin.VerificationOrder;
 import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Verdict;
+import io.mirach.ops.chaos.history.Violation;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Of one group's replicas; ordered anew until it ends with every replica compared. */
@@ -23,7 +26,30 @@ final class Comparison {
         this.group = group;
     }
 
+    /** One for each group whose replicas are not equal. */
+    static List<Violation> ofAll(Cluster cluster) throws InterruptedException {
+        // All are ordered first: most of a small one's time is waiting.
+        List<Comparison> all = new ArrayList<>();
+        for (int group = 1; group <= cluster.placementGroupCount(); group++) {
+            Comparison next = new Comparison(cluster, group);
+            cluster.await("the comparison of placement group " + group + " to begin", next::begin);
+            all.add(next);
+        }
+        List<Violation> found = new ArrayList<>();
+        for (Comparison each : all) {
+            VerificationView view = each.await();
+            if (view.verdict() != Verdict.EQUAL) {
+                String what =
+                        "the replicas of placement group %d are %s: %s"
+                                .formatted(each.group, view.verdict(), view.replicas());
+                found.add(new Violation(what, List.of()));
+            }
+        }
+        return found;
+    }
+
     VerificationView await() throws InterruptedException {
+        orderedNanos = cluster.clock().nanoTime();
         cluster.await(
                 "the replicas of placement group " + group + " to be compared",
                 isLarge() ? LARGE_LIMIT : Cluster.LIMIT,
@@ -36,11 +62,16 @@ final class Comparison {
         return cluster.nodes().get(0).hasLargeDisk();
     }
 
+    private boolean begin() {
+        view = Optional.empty();
+        order = Optional.of(cluster.admin().verify(group));
+        orderedNanos = cluster.clock().nanoTime();
+        return true;
+    }
+
     private boolean isDone() {
         if (order.isEmpty()) {
-            view = Optional.empty();
-            order = Optional.of(cluster.admin().verify(group));
-            orderedNanos = cluster.clock().nanoTime();
+            begin();
         }
         VerificationView now = cluster.admin().verification(order.orElseThrow());
         view = Optional.of(now);

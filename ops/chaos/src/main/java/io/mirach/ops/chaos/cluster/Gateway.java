@@ -25,12 +25,15 @@ public final class Gateway implements AutoCloseable {
     private final String name;
     private final List<String> machine;
     private final Equipment equipment;
+    private final List<String> endpoints;
     private final Path config;
     private final Path log;
     private final Path socket;
     private final int port = LoopbackPorts.findFree(1);
     private final Path stateDir;
     private volatile Optional<Process> process = Optional.empty();
+    // In place of those that make it small.
+    private Optional<String> javaOptions = Optional.empty();
     // Guarded by this.
     private boolean closed;
 
@@ -49,6 +52,7 @@ public final class Gateway implements AutoCloseable {
         this.name = name;
         this.machine = machine;
         this.equipment = equipment;
+        this.endpoints = endpoints;
         this.config = folder.resolve("gateway.yaml");
         this.log = folder.resolve("gateway.log");
         this.stateDir = folder.resolve("gateway");
@@ -62,7 +66,7 @@ public final class Gateway implements AutoCloseable {
                     listen: ["unix://%s", "tcp://127.0.0.1:%d"%s]
                     state-dir: %s
                     auto-attach: true
-                    limits: {threads: 4}
+                    limits: {threads: 4, busy-poll: false}
                     """
                             .formatted(
                                     name,
@@ -76,8 +80,13 @@ public final class Gateway implements AutoCloseable {
         }
     }
 
+    /** From its next start on, it has the launcher's memory, and these options. */
+    public void useJavaOptions(String options) {
+        javaOptions = Optional.of(options);
+    }
+
     /** Replaces its listeners and limits by these lines. */
-    void configure(List<String> endpoints, String settings) throws IOException {
+    public void configure(String settings) throws IOException {
         Files.writeString(
                 config,
                 "name: %s\nendpoints: %s\nstate-dir: %s\n%s"
@@ -86,6 +95,10 @@ public final class Gateway implements AutoCloseable {
 
     public String name() {
         return name;
+    }
+
+    public Path log() {
+        return log;
     }
 
     Path stateDir() {
@@ -125,6 +138,7 @@ public final class Gateway implements AutoCloseable {
                         "--config",
                         config.toString()));
         ProcessBuilder builder = ClusterNode.inBackground(command, log);
+        javaOptions.ifPresent(options -> builder.environment().put("MIRACH_JAVA_OPTS", options));
         builder.environment()
                 .merge("MIRACH_JAVA_OPTS", equipment.hostNames().clientOptions(), String::concat);
         try {
@@ -137,6 +151,10 @@ public final class Gateway implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start the gateway", e);
         }
+    }
+
+    public boolean isAlive() {
+        return process.filter(Process::isAlive).isPresent();
     }
 
     /** Fails with {@link ChaosException} if it has ended. */
@@ -154,16 +172,16 @@ public final class Gateway implements AutoCloseable {
 
     /** SIGSTOP. */
     public void pause() {
-        Shell.run("kill", "-STOP", pid());
+        Shell.run("kill", "-STOP", Long.toString(pid()));
     }
 
     /** SIGCONT. */
     public void resume() {
-        Shell.run("kill", "-CONT", pid());
+        Shell.run("kill", "-CONT", Long.toString(pid()));
     }
 
-    private String pid() {
-        return Long.toString(process.orElseThrow().pid());
+    public long pid() {
+        return process.orElseThrow().pid();
     }
 
     /** The most that waits to be read in one of its connections at that port. */

@@ -69,7 +69,7 @@ public final class HostDisk {
                 "the gateways to be known",
                 () -> {
                     paths.forEach(path -> path.gateway().requireAlive());
-                    return cluster.admin().gateways().size() == paths.size();
+                    return paths.stream().allMatch(path -> cluster.knows(path.gateway()));
                 });
         for (HostPath path : paths) {
             guest.run(path.open());

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderRequest;
-import io.mirach.cli.CliClock;
 import io.mirach.host.HostIdentity;
 import io.mirach.host.Machine;
 import io.mirach.host.NvmeHost;
@@ -15,10 +14,8 @@ import io.mirach.model.ChapSecret;
 import io.mirach.model.HostSecrets;
 import io.mirach.model.NvmeAddress;
 import io.mirach.ops.chaos.cluster.Cluster;
-import io.mirach.ops.chaos.cluster.Equipment;
 import io.mirach.ops.chaos.cluster.Gateway;
 import io.mirach.ops.chaos.cluster.Guest;
-import io.mirach.ops.chaos.cluster.LoopbackNetwork;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -26,20 +23,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The newest Linux authenticates in both directions, and nvme-cli discovers its volumes. */
-class NvmeAuthenticationIT {
+abstract class NvmeAuthenticationCases {
     private static final HostIdentity HOST =
             new HostIdentity("nqn.2026-01.org.example:host", new UUID(1, 2));
+    private static final String GATEWAY = "guarded";
     private static final String DIRECT = " bs=4k count=1 2>/dev/null";
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    Path folder;
+    @TempDir Path folder;
 
     private Cluster cluster;
     private Guest guest;
@@ -49,33 +44,22 @@ class NvmeAuthenticationIT {
     void onlyTheRightSecretConnectsAndDiscovers() throws Exception {
         Optional<String> missing = Guest.unavailable(Guest.NEWEST);
         assumeTrue(missing.isEmpty(), missing.orElse(""));
-        Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
-        try (Cluster started =
-                new Cluster(
-                        new LoopbackNetwork(4, "not needed"),
-                        3,
-                        3,
-                        Equipment.build(launcher, folder, Set.of()),
-                        CliClock.system())) {
-            cluster = started;
-            guest = cluster.newGuest(Guest.NEWEST);
-            cluster.start();
-            address = NvmeAddress.parse("nvme+plain://" + cluster.network().nativeAddress(4));
-            Gateway gateway = cluster.newGateway("gateway", 4, URI.create(address.toString()));
+        cluster = SharedCluster.get().processes();
+        // The machines before this one are for the gateways of NvmeGuestCases.
+        address = NvmeAddress.parse("nvme+plain://" + cluster.network().nativeAddress(6));
+        try (Guest booting = cluster.newGuest(Guest.NEWEST);
+                Gateway gateway = cluster.newGateway(GATEWAY, 6, URI.create(address.toString()))) {
+            guest = booting;
             gateway.start();
-            cluster.await("the gateway", () -> !cluster.admin().gateways().isEmpty());
+            cluster.await("the gateway", () -> cluster.knows(gateway));
             // Discovery names the gateway's own address, so that must lead out of the guest.
             guest.run(
                     "echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet; ip route add 127.0.0.0/8 via "
                             + Guest.router(0));
             guest.run("test -d /sys/bus/workqueue/devices/nvme-auth-wq");
-
             authenticate(gateway);
             discover();
-            assertThat(folder.resolve("gateway/gateway.log"))
-                    .content()
-                    .contains("a wrong secret")
-                    .doesNotContain("DHHC");
+            assertThat(gateway.log()).content().contains("a wrong secret").doesNotContain("DHHC");
         }
     }
 
@@ -85,7 +69,7 @@ class NvmeAuthenticationIT {
         HostOrderRequest request =
                 new HostOrderRequest(
                         host,
-                        List.of("gateway"),
+                        List.of(GATEWAY),
                         Attachment.Mode.READ_WRITE,
                         List.of("127.0.0.1"),
                         false);
@@ -109,7 +93,7 @@ class NvmeAuthenticationIT {
                 HostSecrets.parse(
                         ChapSecret.random().text().replace(":00:", ":02:"),
                         Optional.of(ChapSecret.random().text().replace(":00:", ":03:")));
-        String subsystem = order("db", HOST.nqn(), right);
+        String subsystem = order("secured", HOST.nqn(), right);
         ChapSecret wrong = ChapSecret.random();
         assertThat(connects(subsystem, Optional.empty())).isFalse();
         assertThat(connects(subsystem, Optional.of(new HostSecrets(wrong, right.controller()))))
@@ -161,7 +145,7 @@ class NvmeAuthenticationIT {
         HostOrderRequest request =
                 new HostOrderRequest(
                         "nqn.open",
-                        List.of("gateway"),
+                        List.of(GATEWAY),
                         Attachment.Mode.READ_WRITE,
                         List.of("127.0.0.1"),
                         false);

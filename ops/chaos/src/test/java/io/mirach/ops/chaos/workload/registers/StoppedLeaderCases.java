@@ -3,7 +3,6 @@ package io.mirach.ops.chaos.workload.registers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mirach.cli.CliClock;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
@@ -12,54 +11,38 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Volume;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
-import io.mirach.ops.chaos.cluster.Equipment;
-import io.mirach.ops.chaos.cluster.LoopbackNetwork;
-import io.mirach.ops.chaos.cluster.Network;
 import io.mirach.ops.chaos.history.History;
+import io.mirach.ops.clients.SharedCluster;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** SIGSTOP of a leader for longer than its lease, while another one takes writes. */
-class StoppedLeaderIT {
+public abstract class StoppedLeaderCases {
     private static final long BLOCK = 7;
     private static final int READS = 100;
     private static final int LIMIT_SECONDS = 180;
-
-    @TempDir Path folder;
 
     private final Random random = new Random(1);
     private final History history = new History(System::nanoTime);
 
     @Test
     void aLeaderThatWasStoppedPastItsLeaseAnswersNoReadFromThePast() throws Exception {
-        Network network = new LoopbackNetwork(3, "not needed");
-        Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
-        try (Cluster cluster =
-                        new Cluster(
-                                network,
-                                3,
-                                1,
-                                Equipment.build(launcher, folder, Set.of()),
-                                CliClock.system());
-                EventLoops loops = EventLoops.start("stopped-leader", 1);
-                Pace pace = new Pace("stopped-leader-pace")) {
-            cluster.start();
-            cluster.createVolume("registers", Volume.MIN_SIZE_BYTES, Volume.MIN_EXTENT_BYTES);
-            try (Holder holder = attach(cluster, loops, pace)) {
-                stopAndContinue(cluster, holder.direct());
-            }
+        Cluster cluster = SharedCluster.get().processes();
+        cluster.createVolume("registers", Volume.MIN_SIZE_BYTES, Volume.MIN_EXTENT_BYTES);
+        try (EventLoops loops = EventLoops.start("stopped-leader", 1);
+                Pace pace = new Pace("stopped-leader-pace");
+                Holder holder = attach(cluster, loops, pace)) {
+            int group = holder.volume().placementGroupOfExtent(0).value();
+            stopAndContinue(cluster, group, holder.direct());
         }
         assertThat(history.violations()).isEmpty();
     }
@@ -83,9 +66,9 @@ class StoppedLeaderIT {
                 random);
     }
 
-    private void stopAndContinue(Cluster cluster, DirectClient client) throws Exception {
+    private void stopAndContinue(Cluster cluster, int group, DirectClient client) throws Exception {
         client.write(BLOCK).get(LIMIT_SECONDS, TimeUnit.SECONDS);
-        ClusterNode leader = cluster.someLeader(random);
+        ClusterNode leader = cluster.awaitLeader(group);
         String address = cluster.network().nativeAddress(leader.number());
         long old =
                 client.readFrom(address, BLOCK).get(LIMIT_SECONDS, TimeUnit.SECONDS).orElseThrow();

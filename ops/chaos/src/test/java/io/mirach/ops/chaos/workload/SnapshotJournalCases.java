@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.SnapshotView;
-import io.mirach.cli.CliClock;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Block;
 import io.mirach.model.Slot;
@@ -12,11 +11,10 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
-import io.mirach.ops.chaos.cluster.Equipment;
 import io.mirach.ops.chaos.cluster.Gateway;
-import io.mirach.ops.chaos.cluster.LoopbackNetwork;
+import io.mirach.ops.clients.SharedCluster;
+import io.mirach.ops.clients.TestCluster;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,18 +28,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A writer over NBD that keeps an ordered journal over all placement groups: entry {@code i + 1} is
  * written once {@code i} is acknowledged. It is snapshotted again and again, also while a leader is
  * killed. Every snapshot, read over NBD, is a prefix of the journal.
  */
-class SnapshotJournalIT {
+public abstract class SnapshotJournalCases {
     private static final String VOLUME = "journal";
     private static final int SNAPSHOTS = 53;
     private static final Set<Integer> KILLS = Set.of(12, 27, 42);
-    private static final int PLACEMENT_GROUPS = 4;
     private static final int EXTENT_BYTES = Volume.MIN_EXTENT_BYTES;
     private static final int LIMIT_SECONDS = 90;
 
@@ -67,25 +63,14 @@ class SnapshotJournalIT {
     private volatile boolean taking;
     private CompletableFuture<Void> writer;
 
-    @TempDir Path folder;
-
     @Test
     void everySnapshotIsAPrefix() throws Exception {
-        System.out.println("SnapshotJournalIT seed " + seed);
-        Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
-        try (Cluster cluster =
-                        new Cluster(
-                                new LoopbackNetwork(3, "not needed"),
-                                3,
-                                PLACEMENT_GROUPS,
-                                Equipment.build(launcher, folder, Set.of()),
-                                CliClock.system());
-                EventLoops loops = EventLoops.start("journal", 2)) {
-            cluster.start();
-            cluster.createVolume(VOLUME, (long) Slot.COUNT * EXTENT_BYTES, EXTENT_BYTES);
-            Gateway gateway = cluster.newGateway();
-            gateway.start();
-            cluster.await("the gateway to listen", gateway::isListening);
+        System.out.println("SnapshotJournalCases seed " + seed);
+        TestCluster shared = SharedCluster.get();
+        Cluster cluster = shared.processes();
+        Gateway gateway = shared.gateway();
+        cluster.createVolume(VOLUME, (long) Slot.COUNT * EXTENT_BYTES, EXTENT_BYTES);
+        try (EventLoops loops = EventLoops.start("journal", 2)) {
             List<Taken> taken = new ArrayList<>();
             try (NbdDisk disk = new NbdDisk(gateway.uri(VOLUME), loops)) {
                 writer = CompletableFuture.runAsync(() -> write(disk));
@@ -201,7 +186,7 @@ class SnapshotJournalIT {
                         .toList();
         List<Long> quiet = quietNanos.stream().sorted().toList();
         System.out.printf(
-                "SnapshotJournalIT: %d snapshots, %d writes; a write while none was taken: median"
+                "SnapshotJournalCases: %d snapshots, %d writes; a write while none was taken: median"
                         + " %.1f ms, p99 %.1f ms; longest write around one without a kill: median"
                         + " %.1f ms, p90 %.1f ms, at most %.1f ms%n",
                 taken.size(),

@@ -5,56 +5,42 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.StatusView;
-import io.mirach.cli.CliClock;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Attachment;
+import io.mirach.model.Slot;
 import io.mirach.model.Volume;
+import io.mirach.ops.clients.SharedCluster;
 import io.netty.buffer.Unpooled;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Each fsync of a leader's Raft log takes 300 ms longer, while a client writes. */
-class SlowDiskIT {
+public abstract class SlowDiskCases {
     private static final int LIMIT_SECONDS = 120;
-
-    @TempDir Path folder;
+    private static final int EXTENT_BYTES = Volume.MIN_EXTENT_BYTES;
 
     @Test
     void slowDiskLosesItsLeaderships() throws Exception {
-        Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
-        Equipment equipment = Equipment.build(launcher, folder, Set.of(Gear.DISK_ERRORS));
-        assumeThat(equipment.lacks(Set.of(Gear.DISK_ERRORS))).isEmpty();
-        try (Cluster cluster =
-                        new Cluster(
-                                new LoopbackNetwork(3, "not needed"),
-                                3,
-                                1,
-                                equipment,
-                                CliClock.system());
-                EventLoops loops = EventLoops.start("slow-disk", 1)) {
-            cluster.start();
-            cluster.createVolume("v", Volume.MIN_SIZE_BYTES, Volume.MIN_EXTENT_BYTES);
-            try (MirachClient client =
-                    MirachClients.connect(
-                                    MirachClientConfig.of(
-                                            cluster.endpoints(), "a", "here", "secret"),
-                                    loops)
-                            .get(LIMIT_SECONDS, TimeUnit.SECONDS)) {
-                slowDownTheLeader(
-                        cluster,
-                        client.attach("v", Attachment.Mode.READ_WRITE)
-                                .get(LIMIT_SECONDS, TimeUnit.SECONDS));
-            }
+        Cluster cluster = SharedCluster.get().processes();
+        assumeThat(cluster.equipment().lacks(Set.of(Gear.DISK_ERRORS))).isEmpty();
+        cluster.createVolume("slow", (long) Slot.COUNT * EXTENT_BYTES, EXTENT_BYTES);
+        MirachClientConfig config =
+                MirachClientConfig.of(cluster.endpoints(), "slow", "here", "secret");
+        try (EventLoops loops = EventLoops.start("slow-disk", 1);
+                MirachClient client =
+                        MirachClients.connect(config, loops).get(LIMIT_SECONDS, TimeUnit.SECONDS)) {
+            slowDownTheLeader(
+                    cluster,
+                    client.attach("slow", Attachment.Mode.READ_WRITE)
+                            .get(LIMIT_SECONDS, TimeUnit.SECONDS));
         }
     }
 
@@ -82,8 +68,8 @@ class SlowDiskIT {
 
     private static void writeUntil(AtomicBoolean enough, AttachedVolume volume) {
         byte[] block = new byte[4096];
-        while (!enough.get()) {
-            volume.write(0, Unpooled.wrappedBuffer(block)).join();
+        for (long slot = 0; !enough.get(); slot = (slot + 1) % Slot.COUNT) {
+            volume.write(slot * EXTENT_BYTES, Unpooled.wrappedBuffer(block)).join();
         }
     }
 }

@@ -3,45 +3,34 @@ package io.mirach.ops.clients;
 import static io.mirach.ops.clients.NbdWriter.BLOCK_BYTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.mirach.admin.AdminClient;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.nbd.client.NbdConnection;
-import io.mirach.nbd.client.NbdUriParts;
-import io.mirach.protocol.HttpEndpoint;
+import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
-/** The quick run's cluster of processes, as {@code mirach dev} starts it. */
-@Tag("quick")
-class KilledLeaderIT {
+/** A leader is killed in the middle of writes. The quick run has no other case with processes. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+abstract class KilledLeaderCases {
     private static final Duration LIMIT = Duration.ofMinutes(2);
-
-    @AutoClose private static DevCluster cluster;
-
-    @BeforeAll
-    static void start() {
-        cluster = DevCluster.startFromDistribution();
-    }
 
     @Test
     void aClientKeepsItsConnectionAndEveryAcknowledgedWrite() throws Exception {
+        TestCluster cluster = SharedCluster.get();
         try (EventLoops loops = EventLoops.start("nbd-client", 1);
                 NbdConnection disk =
-                        NbdConnection.open(NbdUriParts.parse(cluster.tcpUri("demo")), loops, false)
-                                .get()) {
+                        NbdConnection.open(cluster.gateway().tcpUri("demo"), loops, false).get()) {
             // Spread over the volume, so that each third reaches all placement groups.
             List<Integer> blocks =
                     new Random(1)
@@ -52,9 +41,9 @@ class KilledLeaderIT {
                             .toList();
             write(disk, blocks.subList(0, 100)).get(LIMIT.toSeconds(), SECONDS);
 
-            int leader = aLeader();
+            ClusterNode leader = cluster.processes().awaitLeader(1);
             CompletableFuture<Void> underWay = write(disk, blocks.subList(100, 200));
-            cluster.killNode(leader);
+            leader.kill();
             underWay.get(LIMIT.toSeconds(), SECONDS);
             write(disk, blocks.subList(200, 300)).get(LIMIT.toSeconds(), SECONDS);
 
@@ -69,21 +58,14 @@ class KilledLeaderIT {
         }
     }
 
+    /** First, or the killed node would be started for it. */
     @Test
+    @Order(1)
     void qemuReadsWhatItWrote() {
         RealClient.require("qemu-io");
-        String uri = cluster.uri("demo");
+        String uri = SharedCluster.get().uri("demo");
         Command.of("qemu-io", "-f", "raw", "-c", "write -P 7 0 1M", "-c", "read -P 7 0 1M", uri)
                 .run(LIMIT);
-    }
-
-    private static int aLeader() {
-        AdminClient admin = new AdminClient(HttpEndpoint.parseList(cluster.endpoints()));
-        String node =
-                await().atMost(LIMIT)
-                        .until(() -> admin.placementGroups().get(0).leader(), Optional::isPresent)
-                        .orElseThrow();
-        return Integer.parseInt(node.substring("node-".length()));
     }
 
     private static CompletableFuture<Void> write(NbdConnection disk, List<Integer> blocks) {

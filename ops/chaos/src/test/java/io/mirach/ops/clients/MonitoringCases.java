@@ -9,7 +9,7 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
-import io.mirach.protocol.HttpEndpoint;
+import io.mirach.ops.chaos.cluster.Gateway;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.Opcode;
 import io.mirach.raft.LoopbackPorts;
@@ -33,9 +33,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The alerts and dashboards that ship, against promtool and a real Prometheus. */
-class MonitoringIT {
+abstract class MonitoringCases {
     private static final Duration SOON = Duration.ofMinutes(2);
-    private static final Path CONF = DevCluster.projectDir().resolve("ops/conf");
+    private static final Path CONF = TestCluster.projectDir().resolve("ops/conf");
     private static final Path RULES = CONF.resolve("prometheus/alerts.yml");
     private static final Pattern VARIABLE = Pattern.compile("label_values\\((.+), (\\w+)\\)");
     // Released, and so they keep names that promtool dislikes.
@@ -54,7 +54,7 @@ class MonitoringIT {
         assertThat(alertsIn(RULES))
                 .isNotEmpty()
                 .isEqualTo(alertsIn(cases))
-                .isEqualTo(alertsIn(DevCluster.projectDir().resolve("docs/metrics.md")));
+                .isEqualTo(alertsIn(TestCluster.projectDir().resolve("docs/metrics.md")));
     }
 
     private static Set<String> alertsIn(Path file) throws IOException {
@@ -66,44 +66,38 @@ class MonitoringIT {
     }
 
     @Test
-    @SuppressWarnings("try") // Gateway and load only have to run.
+    @SuppressWarnings("try") // The load only has to run.
     void noQueryIsEmptyOnAClusterUnderLoad() throws Exception {
         RealClient.require("prometheus", "promtool", "fio");
         String gatewayAddress = "127.0.0.1:" + LoopbackPorts.findFree(1);
-        try (DevCluster cluster = DevCluster.start();
-                Command.Running gateway =
-                        cluster.startGateway(
-                                "host",
-                                cluster.dir().resolve("host"),
-                                "http-address: " + gatewayAddress)) {
-            List<String> nodes = List.of(cluster.endpoints().split(","));
-            try (Prometheus prometheus = new Prometheus(work, RULES, nodes, gatewayAddress);
-                    Command.Running load = load(cluster)) {
-                causeProblems(nodes.get(0));
-                DevCluster.awaitByCommand()
-                        .atMost(SOON)
-                        .ignoreExceptionsInstanceOf(IOException.class)
-                        .untilAsserted(() -> everyQueryHasAnAnswer(prometheus));
-                for (String node : nodes) {
-                    lint(prometheus.page(node, "/metrics"));
-                }
-                lint(prometheus.page(gatewayAddress, "/metrics"));
+        TestCluster cluster = SharedCluster.get();
+        List<String> nodes = cluster.processes().endpoints();
+        try (Gateway gateway = cluster.startGateway("host", "http-address: " + gatewayAddress);
+                Prometheus prometheus = new Prometheus(work, RULES, nodes, gatewayAddress);
+                Command.Running load = load(cluster, gateway)) {
+            causeProblems(cluster.admin());
+            TestCluster.awaitByCommand()
+                    .atMost(SOON)
+                    .ignoreExceptionsInstanceOf(IOException.class)
+                    .untilAsserted(() -> everyQueryHasAnAnswer(prometheus));
+            for (String node : nodes) {
+                lint(prometheus.page(node, "/metrics"));
             }
+            lint(prometheus.page(gatewayAddress, "/metrics"));
+        } finally {
+            setMaintenance(cluster.admin(), 0);
         }
     }
 
-    private static Command.Running load(DevCluster cluster) {
+    private static Command.Running load(TestCluster cluster, Gateway gateway) {
         cluster.mirach("volume", "create", "db", "--size", "256MiB");
-        DevCluster.awaitByCommand()
-                .atMost(SOON)
-                .until(() -> cluster.mirach("gateway", "ls").contains("host/nbd.sock"));
         cluster.mirach("attach", "db", "--gateway", "host");
         return Command.of(
                         "fio",
                         "--name=load",
                         "--thread",
                         "--ioengine=nbd",
-                        "--uri=nbd+unix:///db?socket=" + cluster.dir().resolve("host/nbd.sock"),
+                        "--uri=" + gateway.uriText("db"),
                         "--rw=randrw",
                         "--rate_iops=25",
                         "--time_based",
@@ -112,8 +106,7 @@ class MonitoringIT {
     }
 
     /** Problems and refusals have no series until they occur. */
-    private static void causeProblems(String endpoint) {
-        AdminClient admin = new AdminClient(List.of(HttpEndpoint.parse(endpoint)));
+    private static void causeProblems(AdminClient admin) {
         try (EventLoops loops = EventLoops.start("refused", 1);
                 NodeConnections connections =
                         new NodeConnections(
@@ -128,7 +121,11 @@ class MonitoringIT {
                         .failsWithin(SOON);
             }
         }
-        admin.setDuty("node-3", new NodeDutyRequest(Optional.empty(), OptionalLong.of(600_000)));
+        setMaintenance(admin, 600_000);
+    }
+
+    private static void setMaintenance(AdminClient admin, long timeMs) {
+        admin.setDuty("node-3", new NodeDutyRequest(Optional.empty(), OptionalLong.of(timeMs)));
     }
 
     private static void everyQueryHasAnAnswer(Prometheus prometheus) throws Exception {

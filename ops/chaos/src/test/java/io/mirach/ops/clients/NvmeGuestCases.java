@@ -1,0 +1,48 @@
+package io.mirach.ops.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mirach.ops.chaos.cluster.Cluster;
+import io.mirach.ops.chaos.cluster.Guest;
+import io.mirach.ops.chaos.workload.nvme.DiskChecks;
+import io.mirach.ops.chaos.workload.nvme.GuestLoad;
+import io.mirach.ops.chaos.workload.nvme.HostDisk;
+import io.mirach.ops.chaos.workload.nvme.HostPath;
+import io.mirach.ops.chaos.workload.nvme.LateWrites;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A real Linux has a volume as its disk, by NVMe/TCP with digests and two paths. Each step fails
+ * with what the guest saw. The long runs are {@code ops/chaos/run --workload nvme-newest}.
+ */
+abstract class NvmeGuestCases {
+    @Test
+    void linuxUsesItsDiskOutlivesAGatewayAndIsFenced() throws Exception {
+        Optional<String> missing = Guest.unavailable(Guest.NEWEST);
+        assumeTrue(missing.isEmpty(), missing.orElse(""));
+        Cluster cluster = SharedCluster.get().processes();
+        HostDisk disk = new HostDisk(cluster, Guest.NEWEST);
+        disk.start();
+
+        DiskChecks checks = new DiskChecks(disk);
+        checks.forgetWarnings();
+        checks.fileSystem("ext4");
+        checks.discard();
+        checks.resize();
+        checks.identity();
+        checks.noWarnings();
+
+        GuestLoad load = new GuestLoad(disk);
+        HostPath first = disk.holder();
+        load.start();
+        first.gateway().kill();
+        load.finish();
+        assertThat(disk.holder()).isEqualTo(disk.otherThan(first));
+        first.gateway().start();
+        disk.awaitServing(disk.paths());
+
+        new LateWrites(disk).afterWithdrawal();
+    }
+}
