@@ -86,6 +86,7 @@
     <mirach.it.tags>quick</mirach.it.tags>
     <!-- The quick run skips what only other tests need: two downloads, and the class-data archive. -->
     <mirach.quick>true</mirach.quick>
+    <mirach.test.forks>3</mirach.test.forks>
     <mirach.it.forks>3</mirach.it.forks>
 
     <!-- Flags of test JVMs. They end too soon for what C2 compiles to pay, and have no core for a collector.
@@ -517,7 +518,7 @@
             <mirach.reports>${project.build.directory}/surefire-reports</mirach.reports>
           </systemPropertyVariables>
           <skip>${skipUnitTests}</skip>
-          <forkCount>3</forkCount>
+          <forkCount>${mirach.test.forks}</forkCount>
           <trimStackTrace>false</trimStackTrace>
           <properties>
             <configurationParameters>${mirach.test.parameters}</configurationParameters>
