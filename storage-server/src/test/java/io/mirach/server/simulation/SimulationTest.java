@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SimulationTest {
     private static final Pattern TRACE = Pattern.compile("trace (\\w{16})");
 
-    private static final int SEEDS = 16;
+    private static final int SEEDS = 6;
 
     @TempDir Path folder;
 

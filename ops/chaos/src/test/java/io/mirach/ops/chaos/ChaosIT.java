@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.mirach.cli.CliClock;
-import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.fault.Faults;
 import io.mirach.ops.clients.LoggedErrors;
@@ -101,7 +100,7 @@ class ChaosIT {
                         1,
                         3,
                         1,
-                        Cluster.DEFAULT_GROUPS,
+                        3,
                         false,
                         closed,
                         Optional.empty(),

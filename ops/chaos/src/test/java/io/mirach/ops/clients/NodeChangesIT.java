@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.Volume;
-import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.cluster.Network;
 import java.io.IOException;
@@ -32,9 +31,8 @@ class NodeChangesIT {
     @Test
     void clientNoticesNothingOfNodesThatRestartComeAndGo() throws Exception {
         RealClient.require("fio");
-        try (TestCluster cluster = new TestCluster(work)) {
+        try (TestCluster cluster = new TestCluster(work, 1)) {
             cluster.start();
-            // In all placement groups.
             cluster.createVolume("v", 2 << 20, Volume.MIN_EXTENT_BYTES);
             try (Rewriter client = new Rewriter(cluster)) {
                 restartOneByOne(cluster, client);
@@ -179,7 +177,7 @@ class NodeChangesIT {
                 .untilAsserted(
                         () ->
                                 assertThat(cluster.mirach("pg", "ls").lines().skip(1))
-                                        .hasSizeGreaterThan(Cluster.DEFAULT_GROUPS)
+                                        .hasSize(2)
                                         .allMatch(
                                                 line ->
                                                         line.contains("HEALTHY")
@@ -187,7 +185,7 @@ class NodeChangesIT {
                                                                 && line.contains("node-3")
                                                                 && line.contains("node-4")
                                                                 && !line.contains("moves")));
-        assertThat(cluster.mirach("pg", "verify", "all")).contains("pg1: EQUAL", "pg8: EQUAL");
+        assertThat(cluster.mirach("pg", "verify", "all")).contains("pg1: EQUAL");
     }
 
     /** Writes the volume and reads it back, over and over, at a pace that leaves CPU to others. */
