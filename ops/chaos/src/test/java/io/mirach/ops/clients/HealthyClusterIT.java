@@ -37,12 +37,8 @@ class HealthyClusterIT extends SharedCluster {
     @Order(6)
     class LiveMigration extends LiveMigrationCases {}
 
-    @Nested
-    @Order(7)
-    class NvmeAuthentication extends NvmeAuthenticationCases {}
-
     /** Leaves its guest and gateways running. */
     @Nested
-    @Order(8)
+    @Order(7)
     class NvmeGuest extends NvmeGuestCases {}
 }

@@ -39,8 +39,8 @@ public final class TestCluster implements AutoCloseable {
     public static final Path LAUNCHER = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
 
     private static final int NODES = 3;
-    // With addresses for gateways, and for a further node.
-    private static final int MACHINES = NODES + 3;
+    // With addresses for two gateways, or a further node.
+    private static final int MACHINES = NODES + 2;
 
     private final Path dir;
     private final String javaOptions;

@@ -25,16 +25,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The newest Linux authenticates in both directions, and nvme-cli discovers its volumes. */
-abstract class NvmeAuthenticationCases {
+class NvmeAuthenticationIT {
     private static final HostIdentity HOST =
             new HostIdentity("nqn.2026-01.org.example:host", new UUID(1, 2));
     private static final String GATEWAY = "guarded";
     private static final String DIRECT = " bs=4k count=1 2>/dev/null";
 
-    @TempDir Path folder;
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path folder;
 
     private Cluster cluster;
     private Guest guest;
@@ -44,12 +46,12 @@ abstract class NvmeAuthenticationCases {
     void onlyTheRightSecretConnectsAndDiscovers() throws Exception {
         Optional<String> missing = Guest.unavailable(Guest.NEWEST);
         assumeTrue(missing.isEmpty(), missing.orElse(""));
-        cluster = SharedCluster.get().processes();
-        // The machines before this one are for the gateways of NvmeGuestCases.
-        address = NvmeAddress.parse("nvme+plain://" + cluster.network().nativeAddress(6));
-        try (Guest booting = cluster.newGuest(Guest.NEWEST);
-                Gateway gateway = cluster.newGateway(GATEWAY, 6, URI.create(address.toString()))) {
-            guest = booting;
+        try (TestCluster open = new TestCluster(folder, 3)) {
+            cluster = open.processes();
+            guest = cluster.newGuest(Guest.NEWEST);
+            open.form(false);
+            address = NvmeAddress.parse("nvme+plain://" + cluster.network().nativeAddress(4));
+            Gateway gateway = cluster.newGateway(GATEWAY, 4, URI.create(address.toString()));
             gateway.start();
             cluster.await("the gateway", () -> cluster.knows(gateway));
             // Discovery names the gateway's own address, so that must lead out of the guest.
