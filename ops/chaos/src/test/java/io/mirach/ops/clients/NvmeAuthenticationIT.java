@@ -116,16 +116,23 @@ class NvmeAuthenticationIT {
                 .contains("dhchap_secret': Permission denied")
                 .doesNotContain("DHHC");
 
-        // Writing a secret makes Linux authenticate each queue again.
+        String write =
+                "head -c 4096 /dev/urandom >/block; dd if=/block of=/disk oflag=direct" + DIRECT;
+        String compare = "dd if=/disk iflag=direct" + DIRECT + " | cmp - /block";
+        guest.run(write);
+        gateway.kill();
+        gateway.start();
+        guest.run(compare);
+
+        // Writing a secret makes Linux authenticate each queue again, and it logs only the first.
+        // This comes after the kill: Linux may never reconnect if a queue breaks meanwhile.
+        guest.run("dmesg -c");
         guest.run(
                 "printf %s | tee /sys/class/nvme/*/dhchap_secret; until dmesg | grep -q 'controller authenticated'; do usleep 50000; done"
                         .formatted(right.host().text()));
-        guest.run("head -c 4096 /dev/urandom >/block; dd if=/block of=/disk oflag=direct" + DIRECT);
+        guest.run(write);
+        guest.run(compare);
         assertThat(guest.run("dmesg -c")).doesNotContain("failed");
-
-        gateway.kill();
-        gateway.start();
-        guest.run("dd if=/disk iflag=direct" + DIRECT + " | cmp - /block");
         guest.run("nvme disconnect-all");
     }
 
