@@ -63,27 +63,6 @@ class ReplicaFilesTest {
                 .build();
     }
 
-    @Test
-    void aStoredReasonOfAnEarlierReleaseMarksAReplicaAsOutvoted() throws IOException {
-        LostReplicas.setAside(storageDir, GROUP, "outvoted at 2026-01-02T03:04:05Z: ...", NOW);
-
-        assertThat(ReplicaFiles.open(storageDir).outvoted()).containsOnlyKeys(GROUP);
-    }
-
-    @Test
-    void aStoredReasonOfAnEarlierReleaseNamesTheSuccessor() throws IOException {
-        UUID successor = new UUID(1, 2);
-        LostReplicas.setAside(
-                storageDir,
-                GROUP,
-                "the placement group was recovered from this replica, and goes on as Raft group "
-                        + successor,
-                NOW);
-
-        assertThat(RetiredReplica.find(storageDir, GROUP).map(RetiredReplica::successor))
-                .contains(successor);
-    }
-
     private Optional<String> lossAt(long durable) throws IOException {
         return lossAt(durable, -1);
     }

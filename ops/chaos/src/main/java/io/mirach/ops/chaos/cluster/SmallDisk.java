@@ -29,15 +29,6 @@ public final class SmallDisk implements AutoCloseable {
         return new SmallDisk(folder.resolve(name + ".img"), folder.resolve(name));
     }
 
-    /**
-     * @param folder for the file and the mount point
-     */
-    public static SmallDisk mount(Path folder, String name, long mebibytes) {
-        SmallDisk disk = unmounted(folder, name);
-        disk.mount(mebibytes);
-        return disk;
-    }
-
     /** Why none can be mounted here; empty if they can. */
     static Optional<String> unavailable(Path folder) {
         SmallDisk probe = unmounted(folder, "small-disk-probe");
