@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.HostOrderView;
+import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
 import io.mirach.admin.ReservationsView;
 import io.mirach.admin.ReservationsView.RegistrantView;
@@ -73,7 +74,7 @@ class ReleasedDataIT {
             } else {
                 cluster.startAll();
             }
-            awaitHealthy(cluster.admin());
+            awaitHealthy(cluster, cluster.admin());
             assertThat(cluster.admin().status().upgrade().orElseThrow().level()).isEqualTo(level);
             endpoints = String.join(",", cluster.httpAddresses());
             List<String> images = List.of(folder.resolve("images").toFile().list());
@@ -133,7 +134,7 @@ class ReleasedDataIT {
         }
         cluster.startAll();
         Path socket = folder.resolve("state-1/admin.sock");
-        awaitHealthy(AdminClient.ofSocket(socket));
+        awaitHealthy(cluster, AdminClient.ofSocket(socket));
         endpoints = "unix:" + socket;
         assertThatThrownBy(() -> cluster.admin().volumes())
                 .isInstanceOfSatisfying(
@@ -148,7 +149,13 @@ class ReleasedDataIT {
         }
     }
 
-    private static void awaitHealthy(AdminClient admin) {
+    /** Groups serve before the map takes new addresses: the former ones must fall silent first. */
+    private static void awaitHealthy(InProcessCluster cluster, AdminClient admin) {
+        eventually(
+                () ->
+                        assertThat(admin.nodes())
+                                .extracting(NodeSummary::httpAddress)
+                                .containsExactlyInAnyOrderElementsOf(cluster.httpAddresses()));
         eventually(
                 () ->
                         assertThat(admin.placementGroups())
