@@ -59,9 +59,10 @@ start() { # NAME COMMAND...
 start_s3() { # ACCESS-KEY SECRET-KEY
     mkdir s3
     # SeaweedFS names sockets in /tmp after its ports, so concurrent runs must not share that folder.
+    # With the default gRPC port, its master redirects its own clients, and may then spin on a whole core.
     AWS_ACCESS_KEY_ID=$1 AWS_SECRET_ACCESS_KEY=$2 TMPDIR=/tmp \
         start s3 unshare --mount sh -c 'mount --bind . /tmp && cd /tmp && exec "$@"' - \
-        weed -logtostderr=true server -dir=s3 -ip=10.0.0.254 \
+        weed -logtostderr=true server -dir=s3 -ip=10.0.0.254 -master.port.grpc=9334 \
         -master.telemetry=false -master.peers=none -master.volumeSizeLimitMB=256 -volume.max=50 -volume.minFreeSpace=0 \
         -s3 -s3.port=443 -s3.key.file=s3.key -s3.cert.file=s3.pem -s3.port.iceberg=0 \
         -s3.localSocket=s3.sock -filer.localSocket=filer.sock
