@@ -88,6 +88,8 @@
     <mirach.quick>true</mirach.quick>
     <mirach.test.forks>3</mirach.test.forks>
     <mirach.it.forks>3</mirach.it.forks>
+    <!-- Further flags of all test JVMs, which not every system takes. -->
+    <mirach.system.jvm.args/>
 
     <!-- Flags of test JVMs. They end too soon for what C2 compiles to pay, and have no core for a collector.
          Of a leaked buffer they tell where it was made: a stack trace for each access costs more than the tests. -->
@@ -512,7 +514,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>${mirach.test.jvm.args} ${mirach.test.seed}</argLine>
+          <argLine>${mirach.test.jvm.args} ${mirach.system.jvm.args} ${mirach.test.seed}</argLine>
           <groups>${mirach.test.tags}</groups>
           <systemPropertyVariables>
             <mirach.reports>${project.build.directory}/surefire-reports</mirach.reports>
@@ -529,7 +531,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <argLine>${mirach.it.jvm.args}</argLine>
+          <argLine>${mirach.it.jvm.args} ${mirach.system.jvm.args}</argLine>
           <groups>${mirach.it.tags}</groups>
           <systemPropertyVariables>
             <mirach.reports>${project.build.directory}/failsafe-reports</mirach.reports>

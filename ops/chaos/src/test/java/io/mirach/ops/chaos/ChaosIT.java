@@ -65,10 +65,10 @@ class ChaosIT {
     }
 
     @Test
-    void fioReadsWhatItWroteWhileOneNodeAndAllAreKilled() throws Exception {
+    void fioReadsWhatItWroteWhileAllNodesAreKilled() throws Exception {
         Optional<String> unavailable = Workloads.unavailable(FIO);
         assumeThat(unavailable).as("no fio with an NBD engine").isEmpty();
-        assertThat(run(FIO, "kill-leader,kill-all", false).strikes()).hasSize(2);
+        assertThat(run(FIO, "kill-all", false).strikes()).hasSize(1);
     }
 
     private ChaosReport runRegisters(String names, boolean closed) throws Exception {

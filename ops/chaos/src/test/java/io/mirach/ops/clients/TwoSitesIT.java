@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AutoClose;
@@ -217,7 +218,9 @@ class TwoSitesIT {
         countedAtMs.add(System.currentTimeMillis());
         data.write(0, Unpooled.copyInt(number))
                 .thenCompose(done -> log.write(0, Unpooled.copyInt(number)))
-                .thenRunAsync(() -> count(data, log, countedAtMs));
+                .thenRunAsync(
+                        () -> count(data, log, countedAtMs),
+                        CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS));
     }
 
     private int counter(String volume) {
