@@ -355,7 +355,13 @@ final class Search {
     private void requireNameNotReused(Candidate chosen, List<ListedChain.Summary> unreadable) {
         for (ListedChain.Summary each : unreadable) {
             UUID id = each.chain().id;
-            if (each.view().volumeName().isEmpty()
+            // A manifest does not show a rename that a later record holds.
+            boolean nameKnown =
+                    each.record().isPresent()
+                            || each.newest()
+                                    .filter(its -> its.takenAtMs() > records.recordedAtMs(id))
+                                    .isPresent();
+            if (!nameKnown
                     && each.failure().orElseThrow().code() == ErrorCode.BACKUP_DAMAGED
                     && !chosen.continues(id)
                     && records.recordedAtMs(id) > records.recordedAtMs(chosen.chain())

@@ -478,4 +478,20 @@ class CatalogTest {
         LongStream.range(0, 51).forEach(any -> forgotten.backUp());
         assertThat(newest("disk").warnings()).anyMatch(each -> each.contains("cannot be read"));
     }
+
+    @Test
+    void aDamagedRecordMayHaveGivenTheNameToAnotherVolume() {
+        Source forgotten = chain(0, 1);
+        record(forgotten, "db", lineage(forgotten, CLUSTER));
+        Source renamed = chain(510, 1);
+        record(renamed, "db", lineage(renamed, CLUSTER), 525);
+        store.objects.get(store.list(renamed.chain.names.records()).get(0))[60] ^= 1;
+
+        assertThat(assertFails(ErrorCode.BACKUP_DAMAGED, () -> newest("db")))
+                .contains(renamed.chain.id().toString());
+
+        // A backup after the record shows that the volume has another name.
+        renamed.backUp();
+        assertThat(newest("db").backup().chain()).isEqualTo(forgotten.chain.id());
+    }
 }
