@@ -11,6 +11,7 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.NodeView;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.UpgradeView;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.IoLimits;
 import io.mirach.model.NodeDuty;
@@ -105,7 +106,8 @@ public final class FakeMirach {
                                 List.of(),
                                 List.of());
                     }
-                    case "GET /v1/status" -> status();
+                    // Below the level of backups, so that no start waits for a key.
+                    case "GET /v1/status" -> status().with(new UpgradeView(0, 0, false, List.of()));
                     case "GET /v1/volumes" -> volumes();
                     case "POST /v1/volumes" -> {
                         CreateVolumeRequest request =
