@@ -5,6 +5,7 @@ import static io.mirach.raft.ratis.TestCluster.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.LogSpace;
 import io.mirach.raft.Members;
@@ -281,6 +282,42 @@ class LaggingFollowerIT {
             away.stop();
             away.start();
             cluster.converged(group);
+            assertThat(away.failures).isEmpty();
+        }
+    }
+
+    @Test
+    void copyGoesBeyondAStateThatEndedRightBeforeTheLog() throws IOException {
+        try (TestCluster cluster =
+                new TestCluster(
+                        directory, 3, LaggingFollowerIT::config, LedgerStateMachine::discarding)) {
+            UUID group = cluster.createGroup();
+            Node leader = cluster.leader(group);
+            ReplicatedLog<Receipt> log = leader.log(group);
+            write(log, MIB);
+            Node away = cluster.followers(group).get(0);
+            away.stop();
+            write(log, 60 * MIB);
+            LedgerStateMachine stopped =
+                    LedgerStateMachine.discarding(away.directory.resolve(group + ".ledger"));
+            try (ReplicatedLog.LogPin pin = importAtTheEndOfASegment(leader, group, stopped)) {
+                stopped.install();
+                stopped.markMixed();
+                long end = stopped.logBase().index();
+                write(log, 60 * MIB);
+                assertThat(log.status().logStartIndex()).isEqualTo(end + 1);
+                away.start();
+                await().atMost(TestCluster.PATIENCE)
+                        .until(() -> follower(log, away.id).matchIndex() == end);
+
+                LedgerStateMachine copy = away.machine(group);
+                copy.importFrom(leader.machine(group));
+                CopyControl control = away.host.copyControl(group).orElseThrow();
+                control.mix(copy.imported().orElseThrow(), log.status().configurationIndex());
+                control.unmix();
+                write(log, MIB);
+                cluster.converged(group);
+            }
             assertThat(away.failures).isEmpty();
         }
     }

@@ -345,7 +345,7 @@ final class PeerServer {
                 AppendEntriesRequestProto request) throws IOException {
             return settings.guard().isMixed(request.getServerRequest())
                     ? MixedAnswers.answer(server, request)
-                    : server.appendEntriesAsync(request);
+                    : server.appendEntriesAsync(PassedEntries.refusable(server, request));
         }
 
         private CompletableFuture<Void> roomBehind(
