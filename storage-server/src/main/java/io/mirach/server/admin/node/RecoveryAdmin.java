@@ -332,6 +332,11 @@ public final class RecoveryAdmin {
                 left.applied());
     }
 
+    /** A failed disk creates no replica, though its node is up. */
+    private boolean isServed(RemainingReplica left) {
+        return left.up() && seen.serves(left.replica().node(), left.replica().dataDir());
+    }
+
     private Optional<RecoveryView.Refusal> refusal(
             ClusterImage image,
             PlacementGroup group,
@@ -340,7 +345,7 @@ public final class RecoveryAdmin {
             Optional<String> from) {
         String name = "pg" + group.id().value();
         boolean creating = group.state() == PlacementGroup.State.CREATING;
-        if (creating && left.stream().allMatch(RemainingReplica::up)) {
+        if (creating && left.stream().allMatch(this::isServed)) {
             return refuse(ErrorCode.CONFLICT, name + " is being created", "mirach pg ls");
         }
         if (creating || group.state() == PlacementGroup.State.ACTIVE) {

@@ -15,6 +15,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
 import io.mirach.model.StorageNode;
@@ -34,6 +35,7 @@ import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.history.Recorder;
@@ -241,6 +243,27 @@ class StuckGroupTest {
         requireRefused(ErrorCode.CONFLICT, "is being created");
 
         nanos += Duration.ofMinutes(20).toNanos();
+        heard(MetaFixtures.node(3));
+        recoverEmpty();
+        assertThat(group().recovery().orElseThrow().survivor().node()).isEqualTo("node-3");
+    }
+
+    @Test
+    void aGroupWhoseDisksFailWhileItIsCreatedBeginsOnTheOneLeft() throws Exception {
+        for (int i = 1; i <= 2; i++) {
+            DiskReport failed =
+                    new DiskReport(
+                            Optional.of(MetaFixtures.dir(i)),
+                            "/disk",
+                            "/dev/a",
+                            "a",
+                            DiskReport.State.FAILED,
+                            "EIO",
+                            Pool.DEFAULT_CLASS);
+            observations.heard(
+                    TestRecords.heartbeat(MetaFixtures.node(i), List.of(), List.of(), List.of())
+                            .withDisks(List.of(failed)));
+        }
         heard(MetaFixtures.node(3));
         recoverEmpty();
         assertThat(group().recovery().orElseThrow().survivor().node()).isEqualTo("node-3");
