@@ -23,6 +23,7 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.SizeInBytes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -164,6 +165,25 @@ class LogWriterTest {
         assertThat(failed.append(100)).failsWithin(PATIENCE);
         assertThat(failed.failure).isCompleted();
         assertThat(failed.log.getFlushIndex()).isZero();
+        assertThat(replicas.get(1).append(100)).succeedsWithin(PATIENCE);
+    }
+
+    /** A leader's log is closed so. */
+    @Test
+    void aLogThatIsClosedByItsOwnFailureHoldsUpNoOther() {
+        Replica failed = replicas.get(0);
+        failed.disk = new CompletableFuture<>();
+        CompletableFuture<Boolean> closed =
+                failed.append(100)
+                        .handle(
+                                (index, cause) -> {
+                                    IOUtils.cleanup(null, failed.log);
+                                    return cause != null;
+                                });
+        await().atMost(PATIENCE).until(() -> failed.disk.getNumberOfDependents() > 0);
+        failed.disk.completeExceptionally(new IOException("Input/output error"));
+
+        assertThat(closed).succeedsWithin(PATIENCE).isEqualTo(true);
         assertThat(replicas.get(1).append(100)).succeedsWithin(PATIENCE);
     }
 

@@ -19,7 +19,9 @@ final class LogTurn {
         /** The kernel may have the log's buffer, or be about to get its file descriptor. */
         IN_ROUND,
         /** On a helper thread. */
-        ALONE
+        ALONE,
+        /** The turn has failed, and touches neither files nor buffer any more. */
+        FAILING
     }
 
     private final LogWriter.Log log;
@@ -60,6 +62,12 @@ final class LogTurn {
             state = how;
         }
         return isOpen;
+    }
+
+    /** Before anybody hears of a failure: Ratis then closes the log, on the same thread. */
+    synchronized void failing() {
+        state = State.FAILING;
+        notifyAll();
     }
 
     synchronized void end() {

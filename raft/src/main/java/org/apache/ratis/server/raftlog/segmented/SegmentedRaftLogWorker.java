@@ -363,6 +363,7 @@ class SegmentedRaftLogWorker implements LogWriter.Log {
         IOException failed = new RaftLogIOException("the log failed at entry " + nextIndex, cause);
         failure = failed;
         stopTimer();
+        turn.failing();
         if (turn.isOpen()) {
             stateMachine.event().notifyLogFailed(cause, null);
         }
