@@ -344,6 +344,7 @@ class SegmentedRaftLogWorker implements LogWriter.Log {
         } catch (Throwable t) {
             failed(t);
         }
+        turn.failing();
         task.failed(failure);
     }
 
