@@ -1,0 +1,141 @@
+# shellcheck shell=bash disable=SC2034,SC2154 # the variables are those of ops/upgrade
+# The clients of ops/upgrade: its load, the data that it adds at each stage, and the checks of that data.
+HOST_NQN=nqn.2026-01.com.example:upgrade
+
+uri() {
+    echo "nbd+unix:///$1?socket=$dir/nbd.sock"
+}
+
+# As a guest does: through QEMU, which waits for a gateway that restarts. Each pass writes other bytes, and reads them.
+start_load() {
+    qemu-storage-daemon --daemonize --pidfile "$dir/qemu.pid" \
+        --blockdev "driver=nbd,node-name=disk,server.type=unix,server.path=$dir/nbd.sock,export=demo,reconnect-delay=300" \
+        --nbd-server "addr.type=unix,addr.path=$dir/qemu.sock" --export type=nbd,id=demo,node-name=disk,writable=on
+    for ((pass = 1; ; pass++)); do
+        [ ! -e enough ] || break
+        fio --name=load --thread --ioengine=nbd --uri="nbd+unix:///disk?socket=$dir/qemu.sock" --size=4m --rw=randwrite \
+            --bssplit=4k/90:128k/10 --iodepth=4 --rate_iops=60,30 --randrepeat=0 --randseed=$pass --verify=pattern \
+            --verify_pattern="$(printf '0x7%07x' $pass)%o" --verify_fatal=1 --output-format=json --output="pass-$pass.json"
+    done >load.log 2>&1 &
+    load=$!
+}
+
+# write VOLUME: large, small, unaligned and zeroing writes; the same to the file that says what it must hold.
+write() {
+    local commands=() size target
+    for size in 3M 1M 128k 4k 4k 4k 512; do
+        commands+=(-c "write -P $((1 + RANDOM % 255)) $((RANDOM % 3000 * 4096)) $size")
+    done
+    commands+=(-c "write -z -u $((RANDOM % 3000 * 4096)) 256k")
+    for target in "$(uri "$1")" "expected/$1"; do
+        qemu-io -f raw "${commands[@]}" "$target" >>commands.log
+    done
+}
+
+snapshot() {
+    api POST "/v1/volumes/$1/snapshots" "{\"name\": \"$2\"}"
+    cp "expected/$1" "expected/$1@$2"
+}
+
+add_data() {
+    local name=v$((++sets))
+    api POST "/v1/projects/$name" '{"maxVolumes": 7}'
+    api POST /v1/volumes "{\"name\": \"$name\", \"sizeBytes\": 16777216, \"extentBytes\": 1048576, \"strictReads\": false,
+        \"labels\": {\"project\": \"$name\", \"tags\": {\"set\": \"$name\"}}}"
+    truncate -s 16M "expected/$name"
+    write "$name"
+    snapshot "$name" merged
+    write "$name"
+    snapshot "$name" kept
+    write "$name"
+    for clone in "$name-clone" "$name-trashed"; do
+        api POST "/v1/volumes/$name/clones" "{\"name\": \"$clone\", \"snapshot\": \"kept\"}"
+        cp "expected/$name@kept" "expected/$clone"
+    done
+    api DELETE "/v1/volumes/$name-trashed"
+    mv "expected/$name-trashed" trashed/
+    write "$name-clone"
+    api POST "/v1/volumes/$name/schedule" '{"schedule": {"rules": [{"everyMs": 3600000, "keepMs": 86400000}]}}'
+    # At the merge rate of this cluster, this goes on while the next nodes are replaced.
+    api DELETE "/v1/volumes/$name/snapshots/merged"
+    rm "expected/$name@merged"
+    [ -z "$token" ] || "$old" token create "user-$name" --role project-user --project "$name" >"token-$name" 2>>commands.log
+    ((level < 4)) || change_pooled_data
+}
+
+# The volume "saved" is backed up, and "mapped" is written over NVMe/TCP. Both are in the second pool.
+add_pooled_data() {
+    local name
+    api POST /v1/pools '{"name": "second", "settings": {"placementGroups": 2, "maxBytes": 1073741824}}'
+    await "the pool is ready" shows /v1/pools/second .ready
+    for name in saved mapped; do api POST /v1/volumes "{\"name\": \"$name\", \"sizeBytes\": 16777216, \"pool\": \"second\"}"; done
+    truncate -s 16M expected/saved
+    api POST '/v1/volumes/mapped/hosts?wait=60s' "{\"host\": \"$HOST_NQN\", \"gateways\": [\"gateway\"]}"
+    subsystem=$(jq -r .subsystem answer)
+    api POST /v1/backup-stores "{\"name\": \"local\", \"address\": \"$dir/store\"}"
+    must "$old" key create --project default --keys keys
+    must "$old" key check "$(basename keys/*.key .key)" --keys keys
+    api POST /v1/backup-schedules '{"volumes": ["saved"], "store": "local", "rules": [{"everyMs": 86400000, "keepMs": 2592000000}]}'
+    api GET /v1/backup-chains
+    chain=$(jq -r '.[0].id' answer)
+    await "the schedule has made a backup" shows "/v1/backup-chains/$chain" '.newest != null and (.backingUp | not)'
+}
+
+nvme() {
+    "$ops/testing/nvme-host" "$nvme_address" "$subsystem" $HOST_NQN "$@"
+}
+
+# So each backup of the chain is made by another mix of releases.
+change_pooled_data() {
+    local written_ms
+    printf '%4096d' $RANDOM | tee -a mapped.raw | nvme write "$blocks"
+    blocks=$((blocks + 1))
+    write saved
+    written_ms=$(date +%s%3N)
+    api POST "/v1/backup-chains/$chain/backups"
+    await "a backup has the last writes" shows "/v1/backup-chains/$chain" ".newest.takenAtMs >= $written_ms and (.backingUp | not)"
+    backup=$(jq .newest.number answer)
+}
+
+check_pooled_data() {
+    local name=restored-$backup
+    await "the pool is as it was made" shows /v1/pools/second '.placementGroups == 2 and .maxBytes == 1073741824'
+    await "its volumes are in it" shows /v1/volumes 'map(select(.pool == "second").name) | contains(["saved", "mapped"])'
+    nvme read "$blocks" | cmp -s - mapped.raw || die "the NVMe/TCP host does not read what it wrote"
+    await "the backup schedule is there" shows "/v1/backup-chains/$chain" '.rules[0].keepMs == 2592000000 and .problem == null'
+    api POST /v1/restores "{\"store\": \"local\", \"source\": \"saved\", \"number\": $backup, \"name\": \"$name\"}"
+    await "the backup is restored" shows "/v1/restores/$(jq .id answer)" '.state == "DONE"'
+    cp expected/saved "expected/$name"
+}
+
+check_blocks() {
+    local file
+    for file in expected/*; do
+        qemu-img compare -q -f raw -F raw "$file" "$(uri "${file#*/}")" || die "${file#*/} is not what was written"
+    done
+}
+
+# Each can change its own volume, and cannot see another.
+check_tenants() {
+    local set token
+    for ((set = 1; set <= sets; set++)); do
+        token=$(cat "token-v$set")
+        api POST "/v1/volumes/v$set/snapshots" "{\"name\": \"by-tenant-$SECONDS\"}"
+        await "a tenant is answered" answers GET "/v1/volumes/v$((set % sets + 1))"
+        [ "$code" = 404 ] || die "the tenant of v$set gets $code for another's volume"
+    done
+}
+
+check_data() {
+    ((level < 4)) || check_pooled_data
+    check_blocks
+    if [ -n "$token" ]; then
+        check_tenants
+        "$new" audit show --volume v1 -o json --endpoint "unix:$dir/state-1/admin.sock" >answer
+        grep -q create-volume answer || die "the audit log has lost the creation of v1: $(cat answer)"
+    fi
+    await "all quotas are there" shows /v1/projects "map(select(.quota.maxVolumes == 7)) | length == $sets"
+    await "all schedules and tags are there" shows /v1/volumes \
+        "map(select(.schedule.rules[0].keepMs == 86400000 and .labels.tags.set == .name)) | length == $sets"
+    ! compgen -G 'node-*/raft/[lr]*-*-*' >answer || die "a replica was quarantined: $(cat answer)"
+}
