@@ -1,5 +1,9 @@
 package io.mirach.ops.chaos;
 
+import io.mirach.ops.chaos.cluster.Shell;
+import java.util.Random;
+import java.util.Collections;
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -27,6 +31,11 @@ class ChaosIT {
             "kill-leader,stop-leader,isolate-leader,cut-raft,take-over,migrate,share";
     private static final String DISKS = "log-sync-error,store-read-error,power-loss-all,flip-log";
 
+    private static final int FURTHER_FAULTS = 3;
+    // Only ops/testing/check-release has the nodes, or the time, for these.
+    private static final String MORE_NODES = "lose-zone,lose-two,drain";
+    private static final String MINUTES = "bad-sector,flip-store,pg-recover";
+
     private final long seed =
             Long.getLong("mirach.seed", ThreadLocalRandom.current().nextLong(Integer.MAX_VALUE));
 
@@ -46,8 +55,8 @@ class ChaosIT {
     /** After the recovery of all groups, so do snapshots, backups and a standby. */
     @Test
     void whatIsAcknowledgedOutlivesFailingForgettingAndDamagedDisks() throws Exception {
-        ChaosReport report = runRegisters(DISKS + ",cluster-recover", false);
-        assertThat(report.strikes()).hasSize(5);
+        ChaosReport report = runRegisters(DISKS + ",cluster-recover," + faultsOfThisCommit(), false);
+        assertThat(report.strikes()).hasSize(5 + FURTHER_FAULTS);
         assertThat(DISKS.split(","))
                 .extracting(fault -> report.strikes().get(fault).longestPause())
                 .allMatch(pause -> pause.compareTo(LONGEST_PAUSE) < 0);
@@ -69,6 +78,20 @@ class ChaosIT {
         Optional<String> unavailable = Workloads.unavailable(FIO);
         assumeThat(unavailable).as("no fio with an NBD engine").isEmpty();
         assertThat(run(FIO, "kill-all", false).strikes()).hasSize(1);
+    }
+
+    /** Over many commits, each fault strikes that this workload and three nodes allow. */
+    private static String faultsOfThisCommit() {
+        String commit = Shell.run(TestCluster.projectDir().resolve("ops/commit").toString()).strip();
+        List<String> others =
+                Faults.all().stream()
+                        .filter(fault -> fault.suitsDisks(1))
+                        .filter(fault -> Workloads.unsuited(Workloads.REGISTERS, fault).isEmpty())
+                        .map(Fault::name)
+                        .collect(Collectors.toCollection(ArrayList::new));
+        others.removeAll(List.of(String.join(",", FAULTS, DISKS, "cluster-recover", MORE_NODES, MINUTES).split(",")));
+        Collections.shuffle(others, new Random(commit.hashCode()));
+        return String.join(",", others.subList(0, FURTHER_FAULTS));
     }
 
     private ChaosReport runRegisters(String names, boolean closed) throws Exception {
