@@ -1,13 +1,11 @@
 package io.mirach.ops.chaos;
 
-import io.mirach.ops.chaos.cluster.Shell;
-import java.util.Random;
-import java.util.Collections;
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.mirach.cli.CliClock;
+import io.mirach.ops.chaos.cluster.Cluster;
+import io.mirach.ops.chaos.cluster.Shell;
 import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.fault.Faults;
 import io.mirach.ops.clients.LoggedErrors;
@@ -15,8 +13,11 @@ import io.mirach.ops.clients.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -55,7 +56,8 @@ class ChaosIT {
     /** After the recovery of all groups, so do snapshots, backups and a standby. */
     @Test
     void whatIsAcknowledgedOutlivesFailingForgettingAndDamagedDisks() throws Exception {
-        ChaosReport report = runRegisters(DISKS + ",cluster-recover," + faultsOfThisCommit(), false);
+        ChaosReport report =
+                runRegisters(DISKS + ",cluster-recover," + faultsOfThisCommit(), false);
         assertThat(report.strikes()).hasSize(5 + FURTHER_FAULTS);
         assertThat(DISKS.split(","))
                 .extracting(fault -> report.strikes().get(fault).longestPause())
@@ -82,14 +84,18 @@ class ChaosIT {
 
     /** Over many commits, each fault strikes that this workload and three nodes allow. */
     private static String faultsOfThisCommit() {
-        String commit = Shell.run(TestCluster.projectDir().resolve("ops/commit").toString()).strip();
+        String commit =
+                Shell.run(TestCluster.projectDir().resolve("ops/commit").toString()).strip();
         List<String> others =
                 Faults.all().stream()
                         .filter(fault -> fault.suitsDisks(1))
                         .filter(fault -> Workloads.unsuited(Workloads.REGISTERS, fault).isEmpty())
                         .map(Fault::name)
                         .collect(Collectors.toCollection(ArrayList::new));
-        others.removeAll(List.of(String.join(",", FAULTS, DISKS, "cluster-recover", MORE_NODES, MINUTES).split(",")));
+        others.removeAll(
+                List.of(
+                        String.join(",", FAULTS, DISKS, "cluster-recover", MORE_NODES, MINUTES)
+                                .split(",")));
         Collections.shuffle(others, new Random(commit.hashCode()));
         return String.join(",", others.subList(0, FURTHER_FAULTS));
     }
@@ -123,7 +129,7 @@ class ChaosIT {
                         1,
                         3,
                         1,
-                        3,
+                        Cluster.DEFAULT_GROUPS,
                         false,
                         closed,
                         Optional.empty(),

@@ -24,7 +24,7 @@ final class ClosedSite implements AutoCloseable {
 
     ClosedSite(Path folder) {
         this.folder = folder;
-        this.cluster = new TestCluster(folder, 4);
+        this.cluster = new TestCluster(folder);
         this.terminal = new Terminal(folder, variables);
     }
 

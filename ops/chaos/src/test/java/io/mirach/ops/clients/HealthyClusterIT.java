@@ -1,16 +1,10 @@
 package io.mirach.ops.clients;
 
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
 
 /** Real clients on a cluster whose nodes nobody harms. */
 class HealthyClusterIT extends SharedCluster {
-    @BeforeAll
-    static void useFewGroups() {
-        groups = 3;
-    }
-
     /** First, while there is little to search. */
     @Nested
     @Order(1)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.Volume;
+import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.cluster.Network;
 import java.io.IOException;
@@ -31,8 +32,9 @@ class NodeChangesIT {
     @Test
     void clientNoticesNothingOfNodesThatRestartComeAndGo() throws Exception {
         RealClient.require("fio");
-        try (TestCluster cluster = new TestCluster(work, 1)) {
+        try (TestCluster cluster = new TestCluster(work)) {
             cluster.start();
+            // In all placement groups.
             cluster.createVolume("v", 2 << 20, Volume.MIN_EXTENT_BYTES);
             try (Rewriter client = new Rewriter(cluster)) {
                 restartOneByOne(cluster, client);
@@ -177,7 +179,7 @@ class NodeChangesIT {
                 .untilAsserted(
                         () ->
                                 assertThat(cluster.mirach("pg", "ls").lines().skip(1))
-                                        .hasSize(2)
+                                        .hasSizeGreaterThan(Cluster.DEFAULT_GROUPS)
                                         .allMatch(
                                                 line ->
                                                         line.contains("HEALTHY")
@@ -185,7 +187,7 @@ class NodeChangesIT {
                                                                 && line.contains("node-3")
                                                                 && line.contains("node-4")
                                                                 && !line.contains("moves")));
-        assertThat(cluster.mirach("pg", "verify", "all")).contains("pg1: EQUAL");
+        assertThat(cluster.mirach("pg", "verify", "all")).contains("pg1: EQUAL", "pg8: EQUAL");
     }
 
     /** Writes the volume and reads it back, over and over, at a pace that leaves CPU to others. */

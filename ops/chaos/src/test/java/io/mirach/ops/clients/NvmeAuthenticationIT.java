@@ -46,7 +46,7 @@ class NvmeAuthenticationIT {
     void onlyTheRightSecretConnectsAndDiscovers() throws Exception {
         Optional<String> missing = Guest.unavailable(Guest.NEWEST);
         assumeTrue(missing.isEmpty(), missing.orElse(""));
-        try (TestCluster open = new TestCluster(folder, 3)) {
+        try (TestCluster open = new TestCluster(folder)) {
             cluster = open.processes();
             guest = cluster.newGuest(Guest.NEWEST);
             open.form(false);

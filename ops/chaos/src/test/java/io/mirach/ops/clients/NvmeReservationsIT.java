@@ -114,7 +114,7 @@ class NvmeReservationsIT {
     void noWriteOfAPreemptedHostLands() throws Exception {
         Optional<String> missing = Guest.unavailable(Guest.NEWEST);
         assumeTrue(missing.isEmpty(), missing.orElse(""));
-        try (TestCluster closed = new TestCluster(folder, 3)) {
+        try (TestCluster closed = new TestCluster(folder)) {
             cluster = closed.processes();
             closed.form(true);
             Host one = new Host(1);

@@ -9,7 +9,6 @@ import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.model.Attachment;
 import io.mirach.nbd.client.NbdUriParts;
-import io.mirach.ops.chaos.cluster.Cluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +33,7 @@ class OverloadIT {
     @Test
     void memoryStaysBoundedAndEveryoneIsServedThoughAReplicaIsStopped(@TempDir Path folder)
             throws Exception {
-        try (TestCluster cluster = new TestCluster(folder, Cluster.DEFAULT_GROUPS, "")) {
+        try (TestCluster cluster = new TestCluster(folder, "")) {
             cluster.start();
             List<Long> pids = cluster.pids();
             cluster.mirach("volume", "create", "demo", "--size", "10GiB");

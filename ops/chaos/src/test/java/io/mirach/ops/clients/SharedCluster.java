@@ -1,6 +1,5 @@
 package io.mirach.ops.clients;
 
-import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.Gear;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 public abstract class SharedCluster {
     @TempDir private static Path folder;
     private static TestCluster running;
-    static int groups = Cluster.DEFAULT_GROUPS;
 
     /**
      * The first call starts it with the volume {@code demo}, so tests that are skipped cost
@@ -26,7 +24,7 @@ public abstract class SharedCluster {
      */
     public static TestCluster get() {
         if (running == null) {
-            running = new TestCluster(folder, groups, Gear.DISK_ERRORS);
+            running = new TestCluster(folder, Gear.DISK_ERRORS);
             running.start();
             running.mirach("volume", "create", "demo", "--size", "10GiB");
         }
@@ -45,7 +43,6 @@ public abstract class SharedCluster {
     static void stop() throws IOException {
         TestCluster ending = running;
         running = null;
-        groups = Cluster.DEFAULT_GROUPS;
         if (ending != null) {
             ending.close();
         }

@@ -23,7 +23,7 @@ final class Site implements AutoCloseable {
     final TestCluster cluster;
 
     Site(Path folder) throws IOException {
-        cluster = new TestCluster(Files.createDirectory(folder), 1);
+        cluster = new TestCluster(Files.createDirectory(folder));
     }
 
     /** With credentials for the store paris. Returns the file of its key. */

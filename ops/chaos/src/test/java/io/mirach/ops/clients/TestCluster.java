@@ -27,9 +27,9 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
 /**
- * The {@link Cluster} of a test: three nodes on loopback with default settings, and an
- * administrator's commands. It fails if a node logs an unexpected ERROR. Confined to one thread,
- * except the commands.
+ * The {@link Cluster} of a test: three nodes on loopback with default settings and placement
+ * groups, and an administrator's commands. It fails if a node logs an unexpected ERROR. Confined to
+ * one thread, except the commands.
  */
 public final class TestCluster implements AutoCloseable {
     /** Half of the time of a test goes to the compilers otherwise. */
@@ -56,22 +56,17 @@ public final class TestCluster implements AutoCloseable {
      * @param dir for all its files; short, since unix sockets lie in it
      */
     public TestCluster(Path dir, Gear... gear) {
-        this(dir, Cluster.DEFAULT_GROUPS, gear);
+        this(dir, QUICK_START, gear);
     }
 
-    /** The same with a fixed number of placement groups. Fewer take less CPU time. */
-    public TestCluster(Path dir, int groups, Gear... gear) {
-        this(dir, groups, QUICK_START, gear);
-    }
-
-    TestCluster(Path dir, int groups, String javaOptions, Gear... gear) {
+    TestCluster(Path dir, String javaOptions, Gear... gear) {
         this.dir = dir;
         this.javaOptions = javaOptions;
         this.cluster =
                 new Cluster(
                         new LoopbackNetwork(MACHINES, "tests cut no links"),
                         NODES,
-                        groups,
+                        Cluster.DEFAULT_GROUPS,
                         Equipment.build(LAUNCHER, dir, Set.of(gear)),
                         CliClock.system());
         cluster.useDefaults(javaOptions);
@@ -85,7 +80,7 @@ public final class TestCluster implements AutoCloseable {
         return Awaitility.await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(700));
     }
 
-    static Path projectDir() {
+    public static Path projectDir() {
         // Maven runs tests in the module's folder.
         return Path.of("../..").toAbsolutePath().normalize();
     }

@@ -33,7 +33,7 @@ final class ConsoleCluster implements AutoCloseable {
     ConsoleCluster(Path folder, boolean closed) {
         this.folder = folder;
         this.closed = closed;
-        this.cluster = new TestCluster(folder, 3);
+        this.cluster = new TestCluster(folder);
         this.terminal = new Terminal(folder, environment);
         environment.put(CliContext.ENDPOINT_VARIABLE, cluster.endpoints());
     }

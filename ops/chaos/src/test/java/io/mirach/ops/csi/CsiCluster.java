@@ -22,7 +22,7 @@ final class CsiCluster implements AutoCloseable {
 
     CsiCluster(Path folder) {
         this.folder = folder;
-        this.processes = new TestCluster(folder, 2);
+        this.processes = new TestCluster(folder);
     }
 
     void form() throws IOException {

@@ -238,9 +238,9 @@ public final class Cluster implements AutoCloseable {
         nodes.forEach(node -> node.setZone(ZonedPool.zoneOf(node)));
     }
 
-    /** Before the start; see {@link ClusterNode#useDefaults}. The default groups autoscale. */
+    /** Before the start: the cluster chooses its groups. See {@link ClusterNode#useDefaults}. */
     public void useDefaults(String javaOptions) {
-        autoscaled = placementGroups == DEFAULT_GROUPS;
+        autoscaled = true;
         nodes.forEach(node -> node.useDefaults(javaOptions));
     }
 
