@@ -1,6 +1,7 @@
 package io.mirach.ops.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.protocol.Json;
@@ -163,12 +164,16 @@ abstract class LuksCases {
         }
     }
 
+    /** A new leader renames its group's open segment. A search that has missed it does not count. */
     private static List<String> filesWith(List<String> texts, Path place) {
-        Command.Result found =
+        Command search =
                 Command.of("grep", "-rlaF", "-e", String.join("\n", texts), place.toString())
-                        .env("LC_ALL", "C")
-                        .start()
-                        .end(LIMIT);
+                        .env("LC_ALL", "C");
+        Command.Result found =
+                await().atMost(LIMIT)
+                        .until(
+                                () -> search.start().end(LIMIT),
+                                result -> !result.output().contains("No such file or directory"));
         assertThat(found.exitCode()).as(found.output()).isIn(0, 1);
         return found.output().lines().toList();
     }
