@@ -393,10 +393,12 @@ final class Model {
         }
     }
 
+    /** Of a volume that is being deleted, some groups may have dropped all. */
     private static boolean isReady(Volume volume, long snapshot) {
-        return volume.snapshot(snapshot)
-                .filter(found -> found.state() == Snapshot.State.READY)
-                .isPresent();
+        return volume.state() != Volume.State.DELETING
+                && volume.snapshot(snapshot)
+                        .filter(found -> found.state() == Snapshot.State.READY)
+                        .isPresent();
     }
 
     /** A recovery takes orders back, until the groups say which have happened. */
