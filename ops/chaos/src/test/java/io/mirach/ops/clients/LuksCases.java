@@ -164,7 +164,9 @@ abstract class LuksCases {
         }
     }
 
-    /** A new leader renames its group's open segment. A search that has missed it does not count. */
+    /**
+     * A new leader renames its group's open segment. A search that has missed it does not count.
+     */
     private static List<String> filesWith(List<String> texts, Path place) {
         Command search =
                 Command.of("grep", "-rlaF", "-e", String.join("\n", texts), place.toString())
