@@ -161,13 +161,17 @@ final class Disk {
         }
     }
 
-    /** Small work in the data dir, if that is sound. An error other than a shortage is a fault. */
+    /**
+     * Small work in the data dir, if that is sound and still here. An error other than a shortage
+     * is a fault.
+     */
     CompletableFuture<Void> use(String what, DirTask task) {
         return run(
                 () -> {
                     Optional<NodeDir> sound = dir();
                     try {
                         if (sound.isPresent()) {
+                            sound.get().requireAtItsPath();
                             task.run(sound.get());
                         }
                     } catch (IOException | MirachException e) {

@@ -262,11 +262,16 @@ public final class NodeDir implements AutoCloseable {
         }
     }
 
-    /** Fails unless this dir is still at its path, and its disk takes a write. */
-    void probe() throws IOException {
-        if (!readId(path).equals(identity.orElseThrow().dirId())) {
+    /** The mount point of a disk that was pulled must stay empty, and so must its successor. */
+    void requireAtItsPath() throws IOException {
+        Optional<DirIdentity> known = identity;
+        if (known.isPresent() && !readId(path).equals(known.get().dirId())) {
             throw new IOException("another data dir is at " + path);
         }
+    }
+
+    /** Fails unless its disk takes a write. */
+    void probe() throws IOException {
         lock.write(ByteBuffer.allocate(1), 0);
         lock.force(false);
     }

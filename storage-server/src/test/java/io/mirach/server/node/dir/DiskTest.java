@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +56,23 @@ class DiskTest {
 
         assertThat(disk.fault().orElseThrow().reason()).isEqualTo("A write: Input/output error");
         assertThat(folder.resolve("late")).doesNotExist();
+        disk.release().join();
+    }
+
+    @Test
+    void nothingIsWrittenWhereADiskWasPulled() throws IOException {
+        Path mountPoint = folder.resolve("disk");
+        Disk disk = new Disk(mountPoint);
+        disk.open("node-1").join();
+        disk.use("Its identity", dir -> dir.initialise(NodeDirTest.IDENTITY)).join();
+        Files.move(mountPoint, folder.resolve("pulled"));
+        Files.createDirectory(mountPoint);
+
+        assertThatThrownBy(disk.use("A write", dir -> dir.writeDurably("late", new byte[1]))::join)
+                .hasMessageContaining("mirach-dir.json is gone");
+
+        assertThat(mountPoint).isEmptyDirectory();
+        assertThat(disk.fault()).isPresent();
         disk.release().join();
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class NodeDirTest {
-    private static final DirIdentity IDENTITY =
+    static final DirIdentity IDENTITY =
             new DirIdentity(
                     1,
                     new UUID(1, 1),
