@@ -98,6 +98,7 @@ final class FakeHost implements RaftHost {
     }
 
     private void create(FakeGroup group, Members members, LogPosition bornAt) {
+        Optional<String> lostBecause = Optional.ofNullable(lostGroups().get(group.id));
         deleteLog(group);
         FakeGroup.StoredLog stored =
                 new FakeGroup.StoredLog(
@@ -109,7 +110,10 @@ final class FakeHost implements RaftHost {
         stored.bornAt = bornAt.index();
         stored.term = bornAt.term();
         group.logs.put(id, stored);
+        // As with Ratis, a lost replica stays so if its state cannot be opened.
+        stored.lostBecause = lostBecause;
         open(group);
+        stored.lostBecause = Optional.empty();
     }
 
     private void deleteLog(FakeGroup group) {
