@@ -58,12 +58,14 @@ final class LeaderPlan {
                                                 .map(Replica::dataDir)
                                                 .filter(dir -> mayLead(group, view, dir))
                                                 .min(Comparator.comparingInt(this::leadsNow)));
-        // A slow leader is better than one that may hold a wrong block.
-        if (to.isEmpty() && group.proofs().unproven(view.leader())) {
+        // A slow leader is better than one that may hold a wrong block, or that serves nothing.
+        boolean serves = isListed(group, view.leader());
+        if (to.isEmpty() && (!serves || group.proofs().unproven(view.leader()))) {
             to =
                     view.members().voters().stream()
-                            .filter(dir -> view.isUseful(dir) && !group.proofs().unproven(dir))
-                            .findFirst();
+                            .filter(dir -> isListed(group, dir) && view.isUseful(dir))
+                            .filter(dir -> !serves || !group.proofs().unproven(dir))
+                            .min(Comparator.comparing(group.proofs()::unproven));
         }
         return to.filter(dir -> !dir.equals(view.leader()))
                 .map(dir -> new GroupStep.MoveLeader(group.group(), view.leader(), dir));
@@ -100,11 +102,17 @@ final class LeaderPlan {
         boolean leaves =
                 group.replicaSet().move().filter(m -> m.from().dataDir().equals(dir)).isPresent();
         return !leaves
+                && isListed(group, dir)
                 && !group.proofs().unproven(dir)
                 && !sight.slow().contains(dir)
                 && view.members().voters().contains(dir)
                 && view.isCurrent(dir)
                 && image.nodeOfDataDir(dir).filter(this::takesLeaders).isPresent();
+    }
+
+    /** A former replica votes until it is dismissed, and may be elected. No request reaches it. */
+    private static boolean isListed(GroupInSight group, UUID dir) {
+        return group.replicaSet().holders().stream().anyMatch(each -> each.dataDir().equals(dir));
     }
 
     private boolean takesLeaders(StorageNode node) {

@@ -304,6 +304,25 @@ class PlacementDriverTest {
     }
 
     @Test
+    void aFormerReplicaThatIsElectedHandsOverEvenToASlowDisk() {
+        PlacementGroupId pg1 = new PlacementGroupId(1);
+        // The preferred leader is away, so the fourth voter cannot be dismissed yet.
+        LeaderView elected =
+                new LeaderView(
+                        dir(4),
+                        dirs(2),
+                        1_000,
+                        members(dirs(1, 2, 3, 4), Set.of(), Set.of(), dirs(2, 3, 4)));
+        slow = dirs(2);
+        assertThat(plan(image(), Map.of(pg1, elected)))
+                .containsExactly(
+                        new GroupStep.MoveLeader(
+                                GroupStep.Group.of(image().placementGroups().get(pg1)),
+                                dir(4),
+                                dir(2)));
+    }
+
+    @Test
     void leadersAreMovedOneAtATime() {
         Map<PlacementGroupId, LeaderView> allAtThird =
                 Map.of(
