@@ -87,8 +87,8 @@ final class Disks {
         filledUntilNanos = Math.min(filledUntilNanos, world.now() + REMEMBERED_NANOS);
     }
 
-    boolean wereFilledLately() {
-        return world.now() < filledUntilNanos;
+    boolean wereFilledSince(long nanos) {
+        return nanos < filledUntilNanos;
     }
 
     /** Flips a bit in each segment of one running disk. */

@@ -43,6 +43,8 @@ final class Guest {
     private final Model model;
     // As of the last attach or open. A recovery of the meta group since then may end the access.
     private UUID metaGroup;
+    // A refusal may be seen long after it came, behind other writes that wait for a leader.
+    private long attachedNanos;
 
     Guest(SimulatedCluster cluster, String name) {
         this.cluster = cluster;
@@ -140,6 +142,7 @@ final class Guest {
 
     private ErrorCode attach(Volume volume, boolean force, Consumer<AttachedVolume> work) {
         metaGroup = cluster.map().metaGroupId();
+        attachedNanos = world.now();
         return cluster.attempt(
                 "attach " + volume.name(),
                 () -> {
@@ -257,6 +260,7 @@ final class Guest {
     private ErrorCode readSnapshot(Volume volume, Snapshot snapshot) {
         SnapshotName name = new SnapshotName(volume.name(), snapshot.name());
         metaGroup = cluster.map().metaGroupId();
+        attachedNanos = world.now();
         return cluster.attempt(
                 "read " + name,
                 () -> {
@@ -327,7 +331,7 @@ final class Guest {
                         case FENCED, NO_SUCH_VOLUME, NO_SUCH_SNAPSHOT ->
                                 accessHasEnded.getAsBoolean()
                                         || !cluster.map().metaGroupId().equals(metaGroup);
-                        case NO_SPACE -> cluster.disks.wereFilledLately();
+                        case NO_SPACE -> cluster.disks.wereFilledSince(attachedNanos);
                         default -> false;
                     };
             if (!hasCause) {
