@@ -12,6 +12,7 @@ import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.volume.SealTurns;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.FollowerChanges;
@@ -115,7 +116,13 @@ public final class FollowerAdmin {
                 targets.stream().flatMap(target -> target.existing().stream()).toList();
         desk.leader().settled(image -> FollowerChanges.isSettled(image, existing), SEAL_MS);
         long id =
-                desk.change(new BackupChange.Follow(store, standby, targets, desk.time().nowMs()));
+                SealTurns.take(
+                        desk.leader(),
+                        existing,
+                        any ->
+                                desk.change(
+                                        new BackupChange.Follow(
+                                                store, standby, targets, desk.time().nowMs())));
         return desk.backups().follower(id);
     }
 }

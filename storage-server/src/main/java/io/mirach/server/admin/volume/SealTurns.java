@@ -13,13 +13,13 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /** A volume seals one head at a time. Orders that seal wait here for their turn. Blocks. */
-final class SealTurns {
+public final class SealTurns {
     // A seal that takes longer lacks a placement group, and the caller should hear of that.
     private static final long SEAL_TIMEOUT_MS = 5_000;
     private static final int MAX_TURNS = 64;
 
     /** Logs the order, and returns the id that it drew. */
-    interface Order {
+    public interface Order {
         /**
          * @param afterRefusal the map right after the first refusal, if another order was quicker
          */
@@ -28,7 +28,7 @@ final class SealTurns {
 
     private SealTurns() {}
 
-    static long take(MetaLeader leader, List<VolumeId> volumes, Order order) {
+    public static long take(MetaLeader leader, List<VolumeId> volumes, Order order) {
         Optional<ClusterImage> afterRefusal = Optional.empty();
         for (int turn = 1; ; turn++) {
             List<Sealing> ahead = seals(leader.wholeImage(), volumes);
