@@ -28,7 +28,7 @@ from api import SERVER, call
 
 HOME, JAVA_HOME = sys.argv[1:]
 NUMBERS = itertools.count(10)
-PAUSE = 0.5
+PAUSE = 1
 
 
 def sh(script: str) -> None:
@@ -99,7 +99,7 @@ class Pod:
                     self.volumes[each["name"]] = self.volumes.get(each["name"]) or self.volume(each)
                 return True
             except KeyError:
-                time.sleep(2 * PAUSE)
+                time.sleep(PAUSE)
         return False
 
     def report(self, ready: bool) -> None:
@@ -130,7 +130,7 @@ class Pod:
                     running.append(container)
                 elif container.process.wait():
                     raise ChildProcessError(spec["name"])
-        while not self.deleted.wait(2 * PAUSE):
+        while not self.deleted.wait(PAUSE):
             for container in running:
                 container.restart_if_ended()
             self.report(all(container.passes_probes() for container in running))
@@ -173,7 +173,8 @@ class Container:
 
     def entry(self) -> str:
         root = self.make_root()
-        image = ["/usr", "/dev", "/proc", "/etc/alternatives", JAVA_HOME, *map(str, Path("/etc").glob("java*"))]
+        # Java uses the class-data archive only if it also finds the jars where they were when the archive was made.
+        image = ["/usr", "/dev", "/proc", "/etc/alternatives", JAVA_HOME, HOME, *map(str, Path("/etc").glob("java*"))]
         mounts = [(path, path, True) for path in image] + [(HOME, "/opt/mirach", True)]
         for each in self.spec["volumeMounts"]:
             mounts.append((str(self.pod.volumes[each["name"]]), each["mountPath"], each.get("readOnly", False)))
