@@ -99,8 +99,12 @@ enrol_gateway() {
     "\"volumeId\": \"$(volume_of raw)\", \"nodeId\": \"d:$digest\", \"volumeCapability\": $(capability_of raw)"
 }
 
+# Into each of four extents, and so into every placement group.
 write_data() {
-  head -c 16M /dev/urandom >sample.raw
+  for _ in 1 2 3 4; do
+    head -c 256K /dev/urandom
+    head -c 3840K /dev/zero
+  done >sample.raw
   mirach volume import - sample --size 16MiB <sample.raw
 }
 
