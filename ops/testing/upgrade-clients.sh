@@ -8,13 +8,15 @@ uri() {
 
 # As a guest does: through QEMU, which waits for a gateway that restarts. Each pass writes other bytes, and reads them.
 start_load() {
+    local pace=(--size=4m --rate_iops='60,30')
+    ((!light)) || pace=(--size=2m --rate_iops='30,15')
     qemu-storage-daemon --daemonize --pidfile "$dir/qemu.pid" \
         --blockdev "driver=nbd,node-name=disk,server.type=unix,server.path=$dir/nbd.sock,export=demo,reconnect-delay=300" \
         --nbd-server "addr.type=unix,addr.path=$dir/qemu.sock" --export type=nbd,id=demo,node-name=disk,writable=on
     for ((pass = 1; ; pass++)); do
         [ ! -e enough ] || break
-        fio --name=load --thread --ioengine=nbd --uri="nbd+unix:///disk?socket=$dir/qemu.sock" --size=4m --rw=randwrite \
-            --bssplit=4k/90:128k/10 --iodepth=4 --rate_iops=60,30 --randrepeat=0 --randseed=$pass --verify=pattern \
+        fio --name=load --thread --ioengine=nbd --uri="nbd+unix:///disk?socket=$dir/qemu.sock" --rw=randwrite \
+            --bssplit=4k/90:128k/10 --iodepth=4 "${pace[@]}" --randrepeat=0 --randseed=$pass --verify=pattern \
             --verify_pattern="$(printf '0x7%07x' $pass)%o" --verify_fatal=1 --output-format=json --output="pass-$pass.json"
     done >load.log 2>&1 &
     load=$!
@@ -22,11 +24,13 @@ start_load() {
 
 # write VOLUME: large, small, unaligned and zeroing writes; the same to the file that says what it must hold.
 write() {
-    local commands=() size target
-    for size in 3M 1M 128k 4k 4k 4k 512; do
-        commands+=(-c "write -P $((1 + RANDOM % 255)) $((RANDOM % 3000 * 4096)) $size")
+    local commands=() bytes size target
+    bytes=$(stat -c %s "expected/$1")
+    local places=$((bytes * 3 / 4 / 4096))
+    for size in $((bytes * 3 / 16)) $((bytes / 16)) 128k 4k 4k 4k 512; do
+        commands+=(-c "write -P $((1 + RANDOM % 255)) $((RANDOM % places * 4096)) $size")
     done
-    commands+=(-c "write -z -u $((RANDOM % 3000 * 4096)) 256k")
+    commands+=(-c "write -z -u $((RANDOM % places * 4096)) 256k")
     for target in "$(uri "$1")" "expected/$1"; do
         qemu-io -f raw "${commands[@]}" "$target" >>commands.log
     done
@@ -38,11 +42,11 @@ snapshot() {
 }
 
 add_data() {
-    local name=v$((++sets))
+    local name=v$((++sets)) bytes=$(((light ? 4 : 16) << 20))
     api POST "/v1/projects/$name" '{"maxVolumes": 7}'
-    api POST /v1/volumes "{\"name\": \"$name\", \"sizeBytes\": 16777216, \"extentBytes\": 1048576, \"strictReads\": false,
+    api POST /v1/volumes "{\"name\": \"$name\", \"sizeBytes\": $bytes, \"extentBytes\": $((bytes / 16)), \"strictReads\": false,
         \"labels\": {\"project\": \"$name\", \"tags\": {\"set\": \"$name\"}}}"
-    truncate -s 16M "expected/$name"
+    truncate -s $bytes "expected/$name"
     write "$name"
     snapshot "$name" merged
     write "$name"
@@ -64,6 +68,7 @@ add_data() {
 }
 
 # The volume "saved" is backed up, and "mapped" is written over NVMe/TCP. Both are in the second pool.
+# Also with --light, "saved" gets writes of the largest size, and enough of them to fill segments of the log.
 add_pooled_data() {
     local name
     api POST /v1/pools '{"name": "second", "settings": {"placementGroups": 2, "maxBytes": 1073741824}}'
