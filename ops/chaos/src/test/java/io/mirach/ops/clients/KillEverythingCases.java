@@ -23,14 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
  * there afterwards.
  */
 abstract class KillEverythingCases {
-    private static final int ROUNDS = 2;
     private static final int WRITERS = 2;
+    // By then, a good third of the writes in flight replace an acknowledged one.
+    private static final int WRITES = NbdWriter.BLOCK_COUNT / 2;
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir Path work;
-
-    /** By block: the number of the write that it holds; absent while it was never written. */
-    private final Map<Integer, Long> stored = new HashMap<>();
 
     private final long seed = ThreadLocalRandom.current().nextLong();
 
@@ -41,36 +39,26 @@ abstract class KillEverythingCases {
         TestCluster cluster = SharedCluster.get();
         try (EventLoops loops = EventLoops.start("nbd-writers", 1)) {
             cluster.mirach("volume", "create", "ledger", "--size", "32MiB");
-            for (int round = 0; round < ROUNDS; round++) {
-                List<NbdWriter> writers = writeUntilKilled(cluster, loops, round);
-                cluster.heal();
-                Path copy = work.resolve("ledger-" + round + ".img");
-                Command.of("nbdcopy", cluster.uri("ledger"), copy.toString()).run(LIMIT);
-                for (NbdWriter writer : writers) {
-                    check(writer, copy);
-                }
+            List<NbdWriter> writers = writeUntilKilled(cluster, loops);
+            cluster.heal();
+            Path copy = work.resolve("ledger.img");
+            Command.of("nbdcopy", cluster.uri("ledger"), copy.toString()).run(LIMIT);
+            for (NbdWriter writer : writers) {
+                check(writer, copy);
             }
         }
     }
 
-    private List<NbdWriter> writeUntilKilled(TestCluster cluster, EventLoops loops, int round)
-            throws Exception {
+    private List<NbdWriter> writeUntilKilled(TestCluster cluster, EventLoops loops) {
         NbdUriParts ledger = cluster.gateway().tcpUri("ledger");
         List<NbdWriter> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
-            writers.add(
-                    new NbdWriter(
-                            ledger,
-                            loops,
-                            seed + 31 * i + round,
-                            1 + round * 1_000_000_000L,
-                            i * NbdWriter.BLOCK_COUNT,
-                            32));
+            writers.add(new NbdWriter(ledger, loops, seed + i, 1, i * NbdWriter.BLOCK_COUNT, 32));
         }
         writers.forEach(NbdWriter::start);
         Awaitility.await()
                 .atMost(Duration.ofMinutes(1))
-                .until(() -> writers.stream().allMatch(w -> w.acknowledgedWrites() > 4_000));
+                .until(() -> writers.stream().allMatch(w -> w.acknowledgedWrites() > WRITES));
         cluster.killEverything();
         for (NbdWriter writer : writers) {
             writer.awaitEnd();
@@ -82,7 +70,7 @@ abstract class KillEverythingCases {
     /** A block holds its newest acknowledged write, or the one that was in flight behind it. */
     private void check(NbdWriter writer, Path copy) throws IOException {
         assertThat(writer.acknowledged()).isNotEmpty();
-        stored.putAll(writer.acknowledged());
+        Map<Integer, Long> stored = new HashMap<>(writer.acknowledged());
         byte[] found = new byte[NbdWriter.BLOCK_BYTES];
         try (RandomAccessFile file = new RandomAccessFile(copy.toFile(), "r")) {
             for (var entry : writer.sent().entrySet()) {

@@ -32,23 +32,24 @@ class KilledProcessesIT extends SharedCluster {
 
     @Nested
     @Order(6)
-    @Tag("quick")
-    class KilledLeader extends KilledLeaderCases {}
-
-    @Nested
-    @Order(7)
     class KillEverything extends KillEverythingCases {}
 
     @Nested
-    @Order(8)
+    @Order(7)
     class MajorityLost extends MajorityLostCases {}
 
     @Nested
-    @Order(9)
+    @Order(8)
     class SlowDisk extends SlowDiskCases {}
 
-    /** Last, because the damaged files stay. */
+    /** No node starts after it, because the damaged files stay. */
+    @Nested
+    @Order(9)
+    class DamagedBlocks extends DamagedBlocksCases {}
+
+    /** Last, so that the killed node need not start again. */
     @Nested
     @Order(10)
-    class DamagedBlocks extends DamagedBlocksCases {}
+    @Tag("quick")
+    class KilledLeader extends KilledLeaderCases {}
 }
