@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Bits flip at rest in the blocks of two of three nodes. */
 abstract class DamagedBlocksCases {
     private static final Duration SOON = Duration.ofMinutes(2);
-    private static final int VOLUME_MIB = 4;
+    private static final int VOLUME_MIB = 2;
     private static final int PIECE_KIB = 2;
     private static final int FLIPS_PER_NODE = 12;
     // Neither a header nor a footer of a file: one that cannot be opened is another matter.

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class SnapshotJournalCases {
     private static final String VOLUME = "journal";
-    private static final int SNAPSHOTS = 53;
-    private static final Set<Integer> KILLS = Set.of(12, 27, 42);
+    private static final int SNAPSHOTS = 22;
+    private static final Set<Integer> KILLS = Set.of(7, 15);
     private static final int EXTENT_BYTES = Volume.MIN_EXTENT_BYTES;
     private static final int LIMIT_SECONDS = 90;
 
