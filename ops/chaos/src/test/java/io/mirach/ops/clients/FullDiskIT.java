@@ -2,7 +2,6 @@ package io.mirach.ops.clients;
 
 import static io.mirach.ops.clients.TestCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.mirach.ops.chaos.cluster.Gear;
 import io.mirach.ops.chaos.cluster.SmallDisk;
@@ -148,7 +147,8 @@ class FullDiskIT {
     /** The next write of the client is taken. */
     private void awaitWritable() {
         int last = VOLUME_MIB - 1;
-        await().atMost(SOON)
+        awaitByCommand()
+                .atMost(SOON)
                 .until(() -> !qemuIo(List.of("write -P 255 " + last + "M 4k")).contains(NO_SPACE));
         acknowledged.remove(last);
     }

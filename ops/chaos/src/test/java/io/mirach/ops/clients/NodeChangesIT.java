@@ -195,6 +195,7 @@ class NodeChangesIT {
         private final TestCluster cluster;
         private final Thread thread = new Thread(this::run, "rewriter");
         private volatile boolean stopped;
+        private volatile boolean awaited;
         private volatile int rounds;
         private volatile Optional<Throwable> failure = Optional.empty();
 
@@ -216,7 +217,7 @@ class NodeChangesIT {
                                     "--rw=write",
                                     "--bs=64k",
                                     "--iodepth=4",
-                                    "--rate=2m",
+                                    awaited ? "--rate=2m" : "--rate=512k",
                                     "--verify=pattern",
                                     "--verify_pattern=0x7%07x%%o".formatted(rounds),
                                     "--verify_fatal=1",
@@ -231,8 +232,10 @@ class NodeChangesIT {
 
         void awaitFurtherRound() {
             int before = rounds;
+            awaited = true;
             // The one under way may have begun earlier.
             await().atMost(SOON).until(() -> rounds >= before + 2 || failure.isPresent());
+            awaited = false;
             assertThat(failure).isEmpty();
         }
 
