@@ -24,7 +24,7 @@ final class DevCluster implements AutoCloseable {
     private final Path launcher = TestCluster.projectDir().resolve("ops/bin/mirach");
     private final Path dir;
     private final int basePort = LoopbackPorts.findFree(PORTS);
-    private String javaOptions = "";
+    private String javaOptions = TestCluster.QUICK_START;
 
     DevCluster(Path dir) {
         this.dir = dir;
@@ -38,9 +38,9 @@ final class DevCluster implements AutoCloseable {
         return dev(words.toArray(String[]::new)).run(TestCluster.START_LIMIT);
     }
 
-    /** Processes that start from now on do without the optimizing compiler. */
-    void startQuickly() {
-        javaOptions = TestCluster.QUICK_START;
+    /** For the processes that start from now on, in place of {@link TestCluster#QUICK_START}. */
+    void useJavaOptions(String options) {
+        javaOptions = options;
     }
 
     /** An NBD URI on the gateway's unix socket. */
@@ -71,11 +71,14 @@ final class DevCluster implements AutoCloseable {
 
     /** Runs an administrator's command, which must succeed. */
     String mirach(String... arguments) {
-        Command.Result result =
-                new Terminal(dir, Map.of(CliContext.ENDPOINT_VARIABLE, endpoints()))
-                        .attempt(InputStream.nullInputStream(), arguments);
+        Command.Result result = attempt(arguments);
         assertThat(result.exitCode()).as("%s%n%s", List.of(arguments), result.output()).isZero();
         return result.output();
+    }
+
+    Command.Result attempt(String... arguments) {
+        return new Terminal(dir, Map.of(CliContext.ENDPOINT_VARIABLE, endpoints()))
+                .attempt(InputStream.nullInputStream(), arguments);
     }
 
     /** An administrator's command, as a process. */

@@ -47,14 +47,12 @@ class DevIT {
                     .singleElement()
                     .satisfies(key -> assertThat(Path.of(key)).isNotEmptyFile());
             assertThat(cluster.mirach("key", "ls")).containsIgnoringCase("checked");
-            assertThat(pssBytes(cluster)).isLessThan(MAX_PSS_BYTES);
             Path image = write(cluster);
             everyMetricIsDocumented(cluster);
             benchMeasuresAndLeavesNothing(cluster);
 
             assertThat(cluster.dev("--detach").run(SOON)).contains("running already");
             portInUseIsToldAtOnce(cluster);
-            cluster.startQuickly();
             aKilledNodeIsShownWithItsRemedy(cluster);
             aNodeAndTheGatewayRestart(cluster);
             assertThat(Files.mismatch(image, read(cluster))).isEqualTo(-1);
@@ -62,7 +60,11 @@ class DevIT {
             cluster.dev("--stop").run(SOON);
             assertThat(cluster.processes()).isEmpty();
             leaveStalePidFile(cluster);
+            // Memory is measured with the launcher's own options.
+            cluster.useJavaOptions("");
             assertThat(cluster.startAll()).doesNotContain("forming", "creating volume");
+            assertThat(pssBytes(cluster)).isLessThan(MAX_PSS_BYTES);
+            cluster.useJavaOptions(TestCluster.QUICK_START);
             assertThat(Files.mismatch(image, read(cluster))).isEqualTo(-1);
             assertThat(cluster.mirach("volume", "ls")).contains("16 MiB");
 
@@ -94,27 +96,15 @@ class DevIT {
                 .contains("randwrite-4k-qd4", "seqread-128k-qd4", "fdatasync", "ping     node-3")
                 .contains("gateway (pid ", "node-1 (pid ", "removed again");
         String json =
-                cluster.command(words("bench", options, "--native", "--skip-limits", "-o", "json"))
-                        .run(TestCluster.START_LIMIT);
+                cluster.mirach(words("bench", options, "--native", "--skip-limits", "-o", "json"));
         assertThat(json).contains("\"path\" : \"native\"");
         assertThat(json).as("CPU time of the nodes").doesNotContain("PerRequest\" : null");
-        assertThat(
-                        cluster.command(
-                                        words(
-                                                "bench",
-                                                options,
-                                                "--nvme",
-                                                "--digests",
-                                                "--skip-limits",
-                                                "-o",
-                                                "json"))
-                                .run(TestCluster.START_LIMIT))
-                .contains("\"path\" : \"nvme\"");
+        String[] nvme =
+                words("bench", options, "--nvme", "--digests", "--skip-limits", "-o", "json");
+        assertThat(cluster.mirach(nvme)).contains("\"path\" : \"nvme\"");
         assertThat(cluster.mirach("volume", "ls")).contains("demo").doesNotContain("bench-");
         Command.Result refused =
-                cluster.command(words("bench", options, "--uri", cluster.uri("demo")))
-                        .start()
-                        .end(SOON);
+                cluster.attempt(words("bench", options, "--uri", cluster.uri("demo")));
         assertThat(refused.exitCode()).isEqualTo(4);
         assertThat(refused.output()).contains("the volume holds data");
     }

@@ -72,7 +72,7 @@ class DevProcessesIT {
 
     @AfterEach
     void tearDown() {
-        if (Files.exists(data)) {
+        if (Files.exists(data) && !runner.processes().isEmpty()) {
             runner.dev("--stop");
         }
     }
@@ -84,7 +84,7 @@ class DevProcessesIT {
     }
 
     @Test
-    void startMakesTheClusterAndTheVolumeAndASecondStartReports() {
+    void startMakesTheClusterThenReportsItAndBringsItBackAfterTheDeathOfAll() {
         DevRunner.Run first = start("--size", "2GiB");
         assertThat(first.exitCode()).as(first.output()).isZero();
         assertThat(first.output())
@@ -101,11 +101,7 @@ class DevProcessesIT {
         DevRunner.Run second = runner.dev();
         assertThat(second.exitCode()).as(second.output()).isZero();
         assertThat(second.output()).contains("running already", "gateway  pid ");
-    }
 
-    @Test
-    void afterTheDeathOfAllTheSameClusterComesBack() throws Exception {
-        start();
         runner.processes().forEach(ProcessHandle::destroyForcibly);
         await().atMost(LIMIT).until(() -> runner.processes().isEmpty());
         DevRunner.Run again = start();
