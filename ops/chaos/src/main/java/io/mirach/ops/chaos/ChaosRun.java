@@ -282,6 +282,7 @@ final class ChaosRun {
             history.takeLongestWriteNanos();
             striking = Optional.of(fault);
             String what = fault.strike(scene);
+            scene.workload().setCalm(false);
             scene.cluster().awaitServing();
             scene.workload().confirmAll();
             Duration pause = Duration.ofNanos(history.takeLongestWriteNanos());

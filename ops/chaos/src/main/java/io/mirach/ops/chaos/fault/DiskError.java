@@ -83,8 +83,7 @@ final class DiskError implements Fault {
             leader.healDisk();
         }
         scene.pause(0, 3_000);
-        leader.start();
-        scene.cluster().awaitAnswer(leader);
+        scene.start(leader);
         return "failed each " + what + " of " + leader.name();
     }
 

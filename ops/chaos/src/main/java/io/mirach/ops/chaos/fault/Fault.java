@@ -75,6 +75,24 @@ public interface Fault {
             clock.pause(Duration.ofMillis(fromMs + random.nextInt(toMs - fromMs + 1)));
         }
 
+        /**
+         * Waits until nodes that were just started answer. The workload is calm meanwhile, unless
+         * they are needed for a quorum: the first answers of the next leaders are what counts then.
+         */
+        void awaitStart(List<ClusterNode> started) throws InterruptedException {
+            workload.setCalm(started.size() == 1);
+            for (ClusterNode node : started) {
+                cluster.awaitAnswer(node);
+            }
+            workload.setCalm(false);
+        }
+
+        /** Starts a node, and waits until it answers. */
+        void start(ClusterNode node) throws InterruptedException {
+            node.start();
+            awaitStart(List.of(node));
+        }
+
         /** The workload, of a fault that {@link #needs} this one. */
         <W extends Workload> W needed(Class<W> type) {
             return type.cast(workload);

@@ -62,16 +62,11 @@ final class ForgettingDevice implements Fault {
         scene.cluster().await("a sync of " + leader.name() + " to fail", leader::hasFailedSync);
         DiskError.awaitGoodEnd(leader, linesBefore);
         scene.pause(0, 1_000);
-        startAgain(scene, leader);
+        scene.start(leader);
         scene.pause(0, 2_000);
         leader.beginPowerCut(scene.random().nextLong(Long.MAX_VALUE));
         String loss = leader.endPowerCut();
-        startAgain(scene, leader);
+        scene.start(leader);
         return "failed a sync of " + leader.name() + "'s " + what + ", then its power: " + loss;
-    }
-
-    private static void startAgain(Scene scene, ClusterNode node) throws InterruptedException {
-        node.start();
-        scene.cluster().awaitAnswer(node);
     }
 }

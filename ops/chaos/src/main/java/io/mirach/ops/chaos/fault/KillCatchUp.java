@@ -130,6 +130,8 @@ final class KillCatchUp implements Fault {
             victim.node().kill();
             over |= hasSaid(INSTALLED);
             victim.node().start();
+            // Until the copy begins.
+            scene.workload().setCalm(true);
             return reaches(step);
         }
 
@@ -156,6 +158,7 @@ final class KillCatchUp implements Fault {
                 for (String line : text.substring(0, text.lastIndexOf('\n') + 1).lines().toList()) {
                     offset += line.length() + 1;
                     if (line.contains("BackfillJob") && line.contains(victim.group().toString())) {
+                        scene.workload().setCalm(false);
                         over |= line.contains(INSTALLED);
                         if (line.contains(step)) {
                             return true;

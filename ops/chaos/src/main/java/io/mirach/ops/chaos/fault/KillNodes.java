@@ -54,9 +54,7 @@ final class KillNodes implements Fault {
         } finally {
             victims.forEach(ClusterNode::start);
         }
-        for (ClusterNode victim : victims) {
-            scene.cluster().awaitAnswer(victim);
-        }
+        scene.awaitStart(victims);
         return "killed "
                 + victims.stream().map(ClusterNode::name).collect(Collectors.joining(", "));
     }

@@ -69,9 +69,7 @@ final class PowerLoss implements Fault {
         } finally {
             victims.forEach(ClusterNode::start);
         }
-        for (ClusterNode victim : victims) {
-            scene.cluster().awaitAnswer(victim);
-        }
+        scene.awaitStart(victims);
         return "cut the power: " + losses;
     }
 }

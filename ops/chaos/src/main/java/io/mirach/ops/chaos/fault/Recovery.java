@@ -58,20 +58,27 @@ abstract class Recovery implements Fault {
     @Override
     public String strike(Scene scene) throws InterruptedException {
         Cluster cluster = scene.cluster();
+        Workload workload = scene.workload();
+        workload.setCalm(true);
         awaitSettled(cluster);
         try (Inventory inventory = new Inventory(cluster, scene.random())) {
             inventory.create();
+            workload.setCalm(false);
+            scene.pause(500, 1_500);
             Loss loss = draw(scene);
             loss.first().kill();
-            scene.workload().confirmAll();
+            workload.confirmAll();
             inventory.takeLastSnapshot();
             loss.second().kill();
 
+            workload.setCalm(true);
             regainMetaQuorum(cluster, loss);
+            workload.setCalm(false);
             Set<Integer> recovered = recoverGroups(cluster);
             scene.needed(RegistersWorkload.class).holders().attachAfterRecovery();
-            scene.workload().confirmAll();
+            workload.confirmAll();
             inventory.checkSurvived();
+            workload.setCalm(true);
             inventory.diverge();
             bringBackNodes(cluster, loss);
             awaitSettled(cluster);

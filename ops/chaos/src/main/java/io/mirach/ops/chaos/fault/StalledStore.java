@@ -60,6 +60,8 @@ final class StalledStore implements Fault {
         int writeBytes = scene.random().nextBoolean() ? SMALL_WRITE_BYTES : LARGE_WRITE_BYTES;
         long written = 0;
         follower.breakDisk("D" + delayMs, "store");
+        // The ballast is the load.
+        scene.workload().setCalm(true);
         try {
             long begunNanos = scene.clock().nanoTime();
             while (written < TOTAL_BYTES

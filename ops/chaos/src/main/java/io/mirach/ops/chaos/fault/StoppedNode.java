@@ -93,7 +93,6 @@ final class StoppedNode implements AutoCloseable {
 
     @Override
     public void close() throws InterruptedException {
-        node.start();
-        scene.cluster().awaitAnswer(node);
+        scene.start(node);
     }
 }

@@ -27,6 +27,7 @@ final class Wipe implements Fault {
     public String strike(Scene scene) throws InterruptedException {
         ClusterNode victim = scene.someNode();
         victim.kill();
+        scene.workload().setCalm(true);
         Replacement.of(scene.cluster(), List.of(victim));
         return "wiped " + victim.name();
     }

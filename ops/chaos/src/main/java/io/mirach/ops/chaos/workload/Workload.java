@@ -19,7 +19,10 @@ public interface Workload extends AutoCloseable {
      */
     void confirmAll() throws InterruptedException;
 
-    /** Between faults it may work less, so that rebuilds and comparisons get the CPU. */
+    /**
+     * While nothing strikes it may work less, so that starts, rebuilds and comparisons get the CPU.
+     * A fault may ask for calm too; that ends when its strike returns.
+     */
     default void setCalm(boolean calm) {}
 
     /**

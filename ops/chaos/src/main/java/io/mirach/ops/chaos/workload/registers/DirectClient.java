@@ -52,6 +52,7 @@ final class DirectClient {
     private static final int MAX_READS_PER_NODE = 512;
     private static final double COPY_SHARE = 0.15;
     private static final int MAX_COPY_DELAY_MS = 3_000;
+    private static final int RECENT_MS = 1_500;
 
     private final String name;
     private final Epoch epoch;
@@ -67,6 +68,7 @@ final class DirectClient {
     private final Map<String, AtomicInteger> readsInFlight = new ConcurrentHashMap<>();
     // By placement group: the address that answered last.
     private final Map<PlacementGroupId, String> leaders = new ConcurrentHashMap<>();
+    private final AtomicInteger recentLeaderChanges = new AtomicInteger();
     private final Set<ErrorCode> refusals = ConcurrentHashMap.newKeySet();
 
     /**
@@ -94,6 +96,16 @@ final class DirectClient {
     /** Codes with which a node refused something for good. */
     Set<ErrorCode> refusals() {
         return refusals;
+    }
+
+    /** Whether a leader has just refused a call, or another one has just taken a write. */
+    boolean seesLeadersChange() {
+        return recentLeaderChanges.get() > 0;
+    }
+
+    private void noteLeaderChange() {
+        recentLeaderChanges.incrementAndGet();
+        pace.after(RECENT_MS, recentLeaderChanges::decrementAndGet);
     }
 
     /** Reads a block from one replica, which need not lead. */
@@ -140,6 +152,9 @@ final class DirectClient {
                             } else {
                                 call.dropped();
                                 refused(failure);
+                                if (address.equals(leaders.get(groupOf(block)))) {
+                                    noteLeaderChange();
+                                }
                             }
                         });
     }
@@ -247,7 +262,9 @@ final class DirectClient {
             waitingFor.remove(address);
             if (failure == null) {
                 reply.release();
-                leaders.put(groupOf(block), address);
+                if (!address.equals(leaders.put(groupOf(block), address))) {
+                    noteLeaderChange();
+                }
                 if (known.compareAndSet(false, true)) {
                     call.acknowledged();
                     window.acknowledged(sequence);
@@ -256,7 +273,9 @@ final class DirectClient {
                 }
                 return;
             }
-            leaders.remove(groupOf(block), address);
+            if (leaders.remove(groupOf(block), address)) {
+                noteLeaderChange();
+            }
             ErrorCode code = refused(failure);
             if (code == ErrorCode.FENCED) {
                 if (known.compareAndSet(false, true)) {

@@ -51,7 +51,8 @@ public final class RegistersWorkload implements Workload {
     private static final int READ_PAUSE_MS = 12;
     // Every refused write is one more of unknown outcome to keep.
     private static final int FENCED_PAUSE_MS = 500;
-    private static final int CALM_PAUSES = 10;
+    private static final int CALM_PAUSES = 20;
+    private static final int CALM_STEP_MS = 100;
 
     private final Cluster cluster;
     private final Random random;
@@ -66,7 +67,7 @@ public final class RegistersWorkload implements Workload {
     // For ballast, which nobody reads.
     private final Map<PlacementGroupId, List<Integer>> otherExtents = new HashMap<>();
     private final AtomicInteger turn = new AtomicInteger();
-    private volatile int pauses = 1;
+    private volatile boolean calm;
 
     public RegistersWorkload(Cluster cluster, History history, Random random) {
         this.cluster = cluster;
@@ -232,8 +233,8 @@ public final class RegistersWorkload implements Workload {
             List<Long> blocks,
             LongFunction<CompletableFuture<Void>> call,
             int pauseMs) {
-        pace.after(
-                pause(pauseMs),
+        afterPause(
+                pauseMs,
                 () -> {
                     if (!holder.isClosed()) {
                         call.apply(oneOf(blocks))
@@ -250,8 +251,8 @@ public final class RegistersWorkload implements Workload {
 
     /** One call after the other, fenced or not. */
     private void directWrites(Holder holder, int pauseMs) {
-        pace.after(
-                pause(pauseMs),
+        afterPause(
+                pauseMs,
                 () -> {
                     if (!holder.isClosed()) {
                         holder.direct()
@@ -269,8 +270,8 @@ public final class RegistersWorkload implements Workload {
 
     /** At a fixed rate, whether they are answered or not. */
     private void directReads(Holder holder, List<Long> blocks) {
-        pace.after(
-                pause(READ_PAUSE_MS),
+        afterPause(
+                READ_PAUSE_MS,
                 () -> {
                     if (!holder.isClosed()) {
                         holder.direct().read(oneOf(blocks));
@@ -279,14 +280,27 @@ public final class RegistersWorkload implements Workload {
                 });
     }
 
-    /** Longer where several share the work. */
-    private int pause(int maxMs) {
-        return random.nextInt(pauses * maxMs * holders.all().size());
+    /** The pause is longer where several share the work. */
+    private void afterPause(int maxMs, Runnable call) {
+        int pauseMs = random.nextInt(maxMs * holders.all().size());
+        pace.after(pauseMs, () -> afterCalm((CALM_PAUSES - 1) * pauseMs, call));
+    }
+
+    /** Waits in steps, so that the full load is back as soon as the calm ends or leaders change. */
+    private void afterCalm(int leftMs, Runnable call) {
+        if (leftMs <= 0
+                || !calm
+                || holders.all().stream().anyMatch(each -> each.direct().seesLeadersChange())) {
+            call.run();
+        } else {
+            pace.after(
+                    Math.min(leftMs, CALM_STEP_MS), () -> afterCalm(leftMs - CALM_STEP_MS, call));
+        }
     }
 
     @Override
     public void setCalm(boolean calm) {
-        pauses = calm ? CALM_PAUSES : 1;
+        this.calm = calm;
     }
 
     private long oneOf(List<Long> blocks) {
