@@ -29,8 +29,9 @@ public final class FioVerifyWorkload implements Workload {
     private static final int EXTENT_BYTES = Volume.MIN_EXTENT_BYTES;
     // So that a round takes some seconds, and most faults strike in the middle of one. Large blocks
     // lie in files that are used again once nothing in them counts any more.
-    private static final List<String> SMALL = List.of("--bs=4k", "--rate=,3m");
-    private static final List<String> LARGE = List.of("--bs=64k", "--rate=,24m");
+    private static final List<String> SMALL = List.of("--bs=4k", "--size=4m", "--rate=,768k");
+    private static final List<String> LARGE =
+            List.of("--bs=64k", "--size=" + VOLUME_BYTES, "--rate=,24m");
     private static final int LARGE_PASSES = 8;
     private static final int LIMIT_SECONDS = 180;
     private static final int SHOWN_LINES = 5;
@@ -82,7 +83,7 @@ public final class FioVerifyWorkload implements Workload {
         return isLarge() ? LARGE_PASSES : 1;
     }
 
-    /** One pass over the volume, with bytes and an order of its own. */
+    /** One pass, with bytes and an order of its own. */
     private List<String> job(int pass, String mode) {
         int number = round * LARGE_PASSES + pass;
         return List.of(
@@ -147,7 +148,6 @@ public final class FioVerifyWorkload implements Workload {
                                 "--thread",
                                 "--rw=randwrite",
                                 "--iodepth=16",
-                                "--size=" + VOLUME_BYTES,
                                 // A checksum alone would pass a block of an earlier round.
                                 "--verify=pattern",
                                 "--verify_fatal=1",
@@ -166,6 +166,13 @@ public final class FioVerifyWorkload implements Workload {
         } catch (IOException e) {
             throw new ChaosException("fio cannot be started: " + e.getMessage(), e);
         }
+    }
+
+    /** Nobody would read back the round that has just begun. */
+    @Override
+    public String conclude() {
+        close();
+        return "";
     }
 
     @Override
