@@ -55,6 +55,8 @@ final class ChaosRun {
     private final long startNanos;
     // What nodes set aside so far.
     private final Set<String> lost = new TreeSet<>();
+    private final List<Violation> findings = new ArrayList<>();
+    private Optional<String> trouble = Optional.empty();
     // The time until the disks were filled does not count.
     private long filledAfterNanos;
     private Optional<Fault> striking = Optional.empty();
@@ -76,31 +78,45 @@ final class ChaosRun {
     /** Runs it to its end; what lies in the folder afterwards tells how it went. */
     ChaosReport run() throws InterruptedException {
         createFolder();
-        List<Violation> violations = List.of();
-        Optional<String> trouble = Optional.empty();
-        try (Cluster started = newCluster()) {
-            cluster = Optional.of(started);
-            try {
-                violations = breakIt(started);
-            } catch (PromiseBrokenException e) {
-                violations = new ArrayList<>(history.violations());
-                violations.add(e.violation());
-            } catch (ChaosException | MirachException | ShellException e) {
-                trouble = Optional.of(e.toString());
-                violations = new ArrayList<>(history.violations());
-                violations.addAll(newlyLost(started));
-            } finally {
-                filler.ifPresent(Filler::close);
-            }
-            if (!violations.isEmpty() || trouble.isPresent()) {
-                started.dumpThreads();
-            }
+        try (Cluster own = newCluster()) {
+            judge(own);
         } catch (ShellException e) {
             trouble = Optional.of(e.toString());
         }
+        return report();
+    }
+
+    /**
+     * The same on a cluster that runs share in turn, and the caller closes. The first run starts it.
+     */
+    ChaosReport runOn(Cluster shared) throws InterruptedException {
+        judge(shared);
+        return report();
+    }
+
+    private void judge(Cluster started) throws InterruptedException {
+        cluster = Optional.of(started);
+        try {
+            findings.addAll(breakIt(started));
+        } catch (PromiseBrokenException e) {
+            findings.addAll(history.violations());
+            findings.add(e.violation());
+        } catch (ChaosException | MirachException | ShellException e) {
+            trouble = Optional.of(e.toString());
+            findings.addAll(history.violations());
+            findings.addAll(newlyLost(started));
+        } finally {
+            filler.ifPresent(Filler::close);
+        }
+        if (!findings.isEmpty() || trouble.isPresent()) {
+            started.dumpThreads();
+        }
+    }
+
+    private ChaosReport report() {
         ChaosReport report =
                 new ChaosReport(
-                        violations,
+                        findings,
                         trouble,
                         strikes,
                         skipped,
@@ -134,7 +150,8 @@ final class ChaosRun {
                 : Optional.of("it needs --disks " + (settings.disks() == 1 ? "2 or more" : "1"));
     }
 
-    private Cluster newCluster() {
+    /** Not started yet; it has the gear for the faults of this run. */
+    Cluster newCluster() {
         Set<Gear> gear =
                 settings.faults().stream()
                         .filter(fault -> unsuited(fault).isEmpty())
@@ -173,7 +190,9 @@ final class ChaosRun {
         }
         skipped.forEach((name, why) -> tell("skipped " + name + ": " + why));
         settings.fill().ifPresent(level -> enlargeDisks(started, level.diskMib()));
-        if (settings.closed()) {
+        if (started.nodes().get(0).isAlive()) {
+            started.awaitServing();
+        } else if (settings.closed()) {
             started.startClosed();
         } else {
             started.start();
@@ -326,10 +345,10 @@ final class ChaosRun {
         Path folder = settings.folder();
         try {
             history.save(folder.resolve("history.txt"));
-            StringBuilder findings = new StringBuilder();
-            report.trouble().ifPresent(why -> findings.append(why).append('\n'));
-            report.violations().forEach(each -> findings.append(each).append('\n'));
-            Files.writeString(folder.resolve("findings.txt"), findings);
+            StringBuilder text = new StringBuilder();
+            report.trouble().ifPresent(why -> text.append(why).append('\n'));
+            report.violations().forEach(each -> text.append(each).append('\n'));
+            Files.writeString(folder.resolve("findings.txt"), text);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write to " + folder, e);
         }

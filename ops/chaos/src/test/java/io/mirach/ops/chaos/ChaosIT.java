@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -43,21 +43,65 @@ class ChaosIT {
     private static final String SQLITE = "sqlite";
     private static final String FIO = "fio-verify";
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+    private static final List<Integer> ALL_NODES = List.of(1, 2, 3);
 
+    // Not a temporary folder: it tells why when a case fails.
+    private Path folder;
+
+    @BeforeEach
+    void createFolder() throws Exception {
+        folder =
+                Files.createTempDirectory(
+                                Files.createDirectories(Path.of("target", "chaos-it")), seed + "-")
+                        .toAbsolutePath();
+        System.out.println(
+                "ChaosIT seed "
+                        + seed
+                        + "; again: -Dit.test=ChaosIT -Dmirach.seed="
+                        + seed
+                        + "; what it leaves is in "
+                        + folder);
+    }
+
+    /** Both on one closed cluster: forming it costs more than the database's faults. */
     @Test
-    void registersAreLinearizableWhateverBefallsTheirLeaders() throws Exception {
-        ChaosReport report = runRegisters(FAULTS, true);
+    void registersAndADatabaseOutliveWhateverBefallsTheirLeaders() throws Exception {
+        ChaosRun registers = newRun(Workloads.REGISTERS, FAULTS, true);
+        try (Cluster cluster = registers.newCluster()) {
+            registersAreLinearizable(registers.runOn(cluster));
+            aDatabaseInAGuestOutlivesItsCrashesAndThoseOfGatewayAndLeader(cluster);
+        }
+    }
+
+    private void registersAreLinearizable(ChaosReport report) {
+        check(report, ALL_NODES);
+        checkNotIdle(report);
         assertThat(report.strikes().keySet())
                 .as("every fault struck")
                 .isEqualTo(
                         Faults.parse(FAULTS).stream().map(Fault::name).collect(Collectors.toSet()));
     }
 
+    private void aDatabaseInAGuestOutlivesItsCrashesAndThoseOfGatewayAndLeader(Cluster cluster)
+            throws Exception {
+        Optional<String> unavailable = Workloads.unavailable(SQLITE);
+        assumeThat(unavailable).as("no sqlite3, or no way to mount").isEmpty();
+        ChaosReport report = newRun(SQLITE, "kill-gateway,kill-leader", true).runOn(cluster);
+        check(report, ALL_NODES);
+        assertThat(report.strikes()).hasSize(2);
+        // A read is the check after a crash.
+        assertThat(report.answeredReads()).isGreaterThan(2);
+        assertThat(report.acknowledgedWrites()).isGreaterThan(2);
+    }
+
     /** After the recovery of all groups, so do snapshots, backups and a standby. */
     @Test
     void whatIsAcknowledgedOutlivesFailingForgettingAndDamagedDisks() throws Exception {
-        ChaosReport report =
-                runRegisters(DISKS + ",cluster-recover," + faultsOfThisCommit(), false);
+        String faults = DISKS + ",cluster-recover," + faultsOfThisCommit();
+        ChaosReport report = newRun(Workloads.REGISTERS, faults, false).run();
+        // Not the logs: on a broken disk, any step of a node may fail.
+        check(report, List.of());
+        checkNotIdle(report);
         assertThat(report.strikes()).hasSize(5 + FURTHER_FAULTS);
         assertThat(DISKS.split(","))
                 .extracting(fault -> report.strikes().get(fault).longestPause())
@@ -65,21 +109,12 @@ class ChaosIT {
     }
 
     @Test
-    void aDatabaseInAGuestOutlivesItsCrashesAndThoseOfGatewayAndLeader() throws Exception {
-        Optional<String> unavailable = Workloads.unavailable(SQLITE);
-        assumeThat(unavailable).as("no sqlite3, or no way to mount").isEmpty();
-        ChaosReport report = run(SQLITE, "kill-gateway,kill-leader", true);
-        assertThat(report.strikes()).hasSize(2);
-        // A read is the check after a crash.
-        assertThat(report.answeredReads()).isGreaterThan(2);
-        assertThat(report.acknowledgedWrites()).isGreaterThan(2);
-    }
-
-    @Test
     void fioReadsWhatItWroteWhileAllNodesAreKilled() throws Exception {
         Optional<String> unavailable = Workloads.unavailable(FIO);
         assumeThat(unavailable).as("no fio with an NBD engine").isEmpty();
-        assertThat(run(FIO, "kill-all", false).strikes()).hasSize(1);
+        ChaosReport report = newRun(FIO, "kill-all", false).run();
+        check(report, ALL_NODES);
+        assertThat(report.strikes()).hasSize(1);
     }
 
     /** Over many commits, each fault strikes that this workload and three nodes allow. */
@@ -100,28 +135,7 @@ class ChaosIT {
         return String.join(",", others.subList(0, FURTHER_FAULTS));
     }
 
-    private ChaosReport runRegisters(String names, boolean closed) throws Exception {
-        ChaosReport report = run(Workloads.REGISTERS, names, closed);
-        // Every block was written and read after each fault, so an idle run cannot pass.
-        assertThat(report.acknowledgedWrites()).isGreaterThan(50);
-        assertThat(report.answeredReads()).isGreaterThan(50);
-        return report;
-    }
-
-    private ChaosReport run(String workload, String names, boolean closed) throws Exception {
-        // Not a temporary folder: it tells why when this fails.
-        Path folder =
-                Files.createTempDirectory(
-                                Files.createDirectories(Path.of("target", "chaos-it")), seed + "-")
-                        .toAbsolutePath();
-        System.out.println(
-                "ChaosIT seed "
-                        + seed
-                        + "; again: -Dit.test=ChaosIT -Dmirach.seed="
-                        + seed
-                        + "; what it leaves is in "
-                        + folder);
-        List<Fault> faults = Faults.parse(names);
+    private ChaosRun newRun(String workload, String faults, boolean closed) {
         ChaosSettings settings =
                 new ChaosSettings(
                         seed,
@@ -134,22 +148,24 @@ class ChaosIT {
                         closed,
                         Optional.empty(),
                         workload,
-                        faults,
+                        Faults.parse(faults),
                         TestCluster.LAUNCHER,
                         folder);
-        ChaosReport report = new ChaosRun(settings, CliClock.system(), System.out::println).run();
+        return new ChaosRun(settings, CliClock.system(), System.out::println);
+    }
 
+    /** Also fails if one of these nodes logged an error. */
+    private void check(ChaosReport report, List<Integer> nodes) {
         assertThat(report.trouble()).isEmpty();
         assertThat(report.violations()).isEmpty();
-        // On a broken disk, any step of a node may fail.
-        if (!names.contains(DISKS)) {
-            new LoggedErrors(
-                            Stream.of(1, 2, 3)
-                                    .map(number -> folder.resolve("node-" + number + ".log"))
-                                    .toList())
-                    .check();
-        }
+        new LoggedErrors(nodes.stream().map(n -> folder.resolve("node-" + n + ".log")).toList())
+                .check();
         assumeThat(report.skipped()).as("faults that this machine does not allow").isEmpty();
-        return report;
+    }
+
+    /** Every register was written and read after each fault, so an idle run cannot pass. */
+    private static void checkNotIdle(ChaosReport report) {
+        assertThat(report.acknowledgedWrites()).isGreaterThan(50);
+        assertThat(report.answeredReads()).isGreaterThan(50);
     }
 }
