@@ -8,7 +8,7 @@
 set -eu
 case "$# ${3:-}" in
   "2 ") modules='virtio_pci virtio_blk' programs=mkfs.ext4 ;;
-  "3 nvme") modules='virtio_pci virtio_blk virtio_net nvme-tcp xfs' programs='mkfs.ext4 e2fsck mkfs.xfs xfs_repair nvme fio' ;;
+  "3 nvme") modules='virtio_pci virtio_blk virtio_net nvme-tcp' programs='mkfs.ext4 e2fsck mkfs.xfs xfs_repair nvme fio' ;;
   *) sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac
 case $2 in /*) out=$2 ;; *) out=$PWD/$2 ;; esac
@@ -23,16 +23,32 @@ cp "$(command -v busybox)" "$root/bin/busybox"
 cp "$here/init" "$root/init"
 chmod 755 "$root/init"
 
-# Modules in the order in which they must be loaded, as modprobe resolves it. The emulated CPU has no CRC instruction.
-: >"$root/modules/order"
-for wanted in $modules; do
-  modprobe --dirname "${image%boot/*}" --set-version "${image##*/vmlinuz-}" --show-depends "$wanted" |
-    awk '$1 == "insmod" && !/crc32c-intel/ { print $2 }'
-done | awk '!seen[$0]++' | while read -r module; do
-  name=$(basename "$module" .xz)
-  xz -dcf "$module" >"$root/modules/$name"
-  echo "$name" >>"$root/modules/order"
-done
+# pack_modules LIST MODULE...: LIST gets the order in which they must be loaded, as modprobe resolves it.
+# The emulated CPU has no CRC instruction.
+pack_modules() {
+  list=$root/modules/$1
+  shift
+  modprobe --dirname "${image%boot/*}" --set-version "${image##*/vmlinuz-}" --show-depends --all "$@" |
+    awk '$1 == "insmod" && !/crc32c-intel/ { print $2 }' | while read -r module; do
+    name=$(basename "$module" .xz)
+    [ ! -e "$root/modules/$name" ] || continue
+    xz -dcf "$module" >"$root/modules/$name"
+    # One more byte hides the signature, whose check takes an emulated CPU up to a second.
+    echo >>"$root/modules/$name"
+    echo "$name"
+  done >"$list"
+}
+
+# shellcheck disable=SC2086 # the modules are words
+pack_modules order $modules
+if [ "${3:-}" = nvme ]; then
+  # Loading XFS takes a third of a boot, so the kernel asks for it at the first mount.
+  pack_modules fs-xfs xfs
+  mkdir "$root/sbin"
+  # shellcheck disable=SC2016 # the guest expands it
+  printf '%s\n' '#!/bin/sh' 'cd /modules && while read -r module; do /bin/insmod "$module"; done <"$3"' >"$root/sbin/modprobe"
+  chmod 755 "$root/sbin/modprobe"
+fi
 
 # Programs with the libraries that they link.
 for program in $programs; do

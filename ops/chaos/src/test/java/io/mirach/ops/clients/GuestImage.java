@@ -1,5 +1,6 @@
 package io.mirach.ops.clients;
 
+import io.mirach.ops.chaos.cluster.Guest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,13 +31,16 @@ record GuestImage(String kernelVersion, Path initramfs) {
                                 "qemu-system-x86_64",
                                 "-accel",
                                 "tcg",
+                                "-cpu",
+                                Guest.CPU,
                                 "-no-reboot",
                                 "-kernel",
                                 "/boot/vmlinuz-" + kernelVersion,
                                 "-initrd",
                                 initramfs.toString(),
                                 "-append",
-                                "console=ttyS0 quiet panic=-1 no_timer_check mirach.step=" + step));
+                                "console=ttyS0 quiet panic=-1 no_timer_check %s mirach.step=%s"
+                                        .formatted(Guest.QUICK_BOOT, step)));
         words.addAll(List.of(more));
         return words;
     }

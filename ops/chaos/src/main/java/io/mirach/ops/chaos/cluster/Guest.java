@@ -28,6 +28,14 @@ public final class Guest implements AutoCloseable {
     /** The kernel of trixie-backports. */
     public static final String NEWEST = "newest";
 
+    /** Options of the kernel that leave out its hardening and self-tests: half of a boot. */
+    public static final String QUICK_BOOT =
+            "mitigations=off cryptomgr.notests init_on_alloc=0 nokaslr rodata=off"
+                    + " initcall_blacklist=load_system_certificate_list,ftrace_check_for_weak_functions";
+
+    /** QEMU's model. Without RDRAND, Linux spins for seconds to gather entropy. */
+    public static final String CPU = "qemu64,+rdrand";
+
     private static final String EXIT = "MIRACH-GUEST exit ";
 
     private record Answer(String exitCode, String output) {}
@@ -50,15 +58,18 @@ public final class Guest implements AutoCloseable {
         String initramfs = folder.resolve(name + ".cpio").toString();
         Shell.run(script("make-initramfs.sh"), kernel, initramfs, "nvme");
         String image = Shell.run(script("kernel"), kernel).strip();
-        String machine = "qemu-system-x86_64 -accel tcg -m 512 -smp 2 -no-reboot -display none";
+        // Two CPUs give two I/O queues. With a thread each, one would spin while a busy host stops
+        // the other.
+        String machine =
+                "qemu-system-x86_64 -accel tcg,thread=single -m 512 -smp 2 -no-reboot -display none";
         List<String> words = new ArrayList<>(List.of(machine.split(" ", -1)));
-        words.addAll(List.of("-kernel", image, "-initrd", initramfs));
+        words.addAll(List.of("-cpu", CPU, "-vga", "none", "-kernel", image, "-initrd", initramfs));
         // A busy host stops the emulated CPUs. The kernel would take its timers for broken, and
         // warn of late interrupts, a skewed clock and slow work items.
         String timers =
                 "no_timer_check highres=off tsc=nowatchdog workqueue.cpu_intensive_thresh_us=0";
         String options = "console=ttyS0 quiet panic=-1 mirach.step=obey " + timers + tscRate();
-        words.addAll(List.of("-append", options));
+        words.addAll(List.of("-append", options + " " + QUICK_BOOT));
         words.addAll(List.of("-serial", "file:" + console, "-serial", "stdio"));
         for (int card = 0; card < CARDS; card++) {
             words.addAll(List.of("-nic", "user,model=virtio-net-pci,net=10.0." + card + ".0/24"));
