@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Who is admitted, and what discovery shows. NvmeAuthenticationIT checks the arithmetic against
+ * Who is admitted, and what discovery shows. NvmeAuthentication checks the arithmetic against
  * Linux.
  */
 class AuthenticationTest {

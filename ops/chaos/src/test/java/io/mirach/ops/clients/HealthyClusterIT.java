@@ -31,7 +31,7 @@ class HealthyClusterIT extends SharedCluster {
     @Order(6)
     class LiveMigration extends LiveMigrationCases {}
 
-    /** Leaves its guest and gateways running. */
+    /** Leaves its guest running. */
     @Nested
     @Order(7)
     class NvmeGuest extends NvmeGuestCases {}

@@ -78,6 +78,10 @@ public final class HostDisk {
         connect(paths);
     }
 
+    public Guest guest() {
+        return guest;
+    }
+
     public List<HostPath> paths() {
         return paths;
     }

@@ -1,7 +1,6 @@
 package io.mirach.ops.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderRequest;
@@ -16,6 +15,7 @@ import io.mirach.model.NvmeAddress;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.Gateway;
 import io.mirach.ops.chaos.cluster.Guest;
+import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -24,34 +24,32 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.CleanupMode;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The newest Linux authenticates in both directions, and nvme-cli discovers its volumes. */
-class NvmeAuthenticationIT {
+final class NvmeAuthentication {
     private static final HostIdentity HOST =
             new HostIdentity("nqn.2026-01.org.example:host", new UUID(1, 2));
     private static final String GATEWAY = "guarded";
     private static final String DIRECT = " bs=4k count=1 2>/dev/null";
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    Path folder;
+    private final Cluster cluster;
+    private final Guest guest;
+    private final Path folder;
+    private final NvmeAddress address =
+            NvmeAddress.parse("nvme+plain://127.0.0.1:" + LoopbackPorts.findFree(1));
 
-    private Cluster cluster;
-    private Guest guest;
-    private NvmeAddress address;
+    /**
+     * @param cluster an open one on loopback
+     * @param guest has no controllers
+     */
+    NvmeAuthentication(Cluster cluster, Guest guest, Path folder) {
+        this.cluster = cluster;
+        this.guest = guest;
+        this.folder = folder;
+    }
 
-    @Test
-    void onlyTheRightSecretConnectsAndDiscovers() throws Exception {
-        Optional<String> missing = Guest.unavailable(Guest.NEWEST);
-        assumeTrue(missing.isEmpty(), missing.orElse(""));
-        try (TestCluster open = new TestCluster(folder)) {
-            cluster = open.processes();
-            guest = cluster.newGuest(Guest.NEWEST);
-            open.form(false);
-            address = NvmeAddress.parse("nvme+plain://" + cluster.network().nativeAddress(4));
-            Gateway gateway = cluster.newGateway(GATEWAY, 4, URI.create(address.toString()));
+    void check() throws InterruptedException, IOException {
+        try (Gateway gateway = cluster.newGateway(GATEWAY, 4, URI.create(address.toString()))) {
             gateway.start();
             cluster.await("the gateway", () -> cluster.knows(gateway));
             // Discovery names the gateway's own address, so that must lead out of the guest.
