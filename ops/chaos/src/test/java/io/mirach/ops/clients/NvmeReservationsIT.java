@@ -44,9 +44,9 @@ class NvmeReservationsIT {
         final URI uri;
         final Gateway gateway;
 
-        Host(int key) {
+        Host(int key, Guest guest) {
             this.key = key;
-            guest = cluster.newGuest(Guest.NEWEST);
+            this.guest = guest;
             uri = URI.create("nvme://" + cluster.network().nativeAddress(3 + key));
             gateway = cluster.newGateway("gateway-" + key, 3 + key, uri);
             gateway.start();
@@ -116,9 +116,11 @@ class NvmeReservationsIT {
         assumeTrue(missing.isEmpty(), missing.orElse(""));
         try (TestCluster closed = new TestCluster(folder)) {
             cluster = closed.processes();
+            Guest first = cluster.newGuest(Guest.NEWEST);
+            Guest second = cluster.newGuest(Guest.NEWEST);
             closed.form(true);
-            Host one = new Host(1);
-            Host two = new Host(2);
+            Host one = new Host(1, first);
+            Host two = new Host(2, second);
             cluster.createVolume("db", 16 << 20, 64 << 10);
             cluster.await("the gateways", () -> cluster.admin().gateways().size() == 2);
             for (Host host : List.of(one, two)) {
