@@ -31,15 +31,16 @@ abstract class FileSystemImageCases {
         RealClient.require("nbdinfo", "nbdcopy", "qemu-img", "qemu-io", "mkfs.ext4", "e2fsck");
         image = work.resolve("fs.img");
         Path tree = work.resolve("tree");
+        // With some translations it is more than the 16 MiB that an import has in flight.
         Command.of(
                         "sh",
                         "-c",
                         "mkdir -p \"$0\" && dpkg -L e2fsprogs coreutils | while read -r f; do"
-                                + " if [ -f \"$f\" ]; then mkdir -p \"$0$(dirname \"$f\")\" && cp -L"
-                                + " \"$f\" \"$0$f\"; fi; done",
+                                + " if [ -f \"$f\" ]; then echo \"$f\"; fi; done"
+                                + " | grep -v '/locale/[j-z]' | xargs -d '\\n' cp -L --parents -t \"$0\"",
                         tree.toString())
                 .run(LIMIT);
-        Command.of("mkfs.ext4", "-q", "-d", tree.toString(), image.toString(), "192M").run(LIMIT);
+        Command.of("mkfs.ext4", "-q", "-d", tree.toString(), image.toString(), "64M").run(LIMIT);
         cluster = SharedCluster.get();
     }
 
@@ -72,7 +73,7 @@ abstract class FileSystemImageCases {
     @Test
     void anImageIsImportedAndExportedEqualAndSparse() throws IOException {
         assertThat(cluster.mirach("volume", "import", image.toString(), "imported"))
-                .contains("imported", "192 MiB");
+                .contains("imported", "64 MiB");
         Path back = work.resolve("imported.img");
         cluster.mirach("volume", "export", "imported", back.toString());
         assertThat(Files.mismatch(image, back)).isEqualTo(-1);
@@ -99,7 +100,7 @@ abstract class FileSystemImageCases {
                 .run(LIMIT);
         String golden = clients.own("golden");
         String path = clients.path();
-        cluster.command("volume", "import", qcow2.toString(), golden, "--size", "256MiB")
+        cluster.command("volume", "import", qcow2.toString(), golden, "--size", "96MiB")
                 .env("PATH", path)
                 .run(LIMIT);
         Path back = work.resolve(clients.own("golden.qcow2"));
@@ -135,7 +136,7 @@ abstract class FileSystemImageCases {
         Command.of(
                         "sh",
                         "-c",
-                        "cat \"$1\" | \"$0\" volume import - streamed --size 192MiB"
+                        "cat \"$1\" | \"$0\" volume import - streamed --size 64MiB"
                                 + " && \"$0\" volume export streamed - | cmp - \"$1\"",
                         mirach,
                         image.toString())
@@ -146,7 +147,7 @@ abstract class FileSystemImageCases {
                 Command.of(
                                 "sh",
                                 "-c",
-                                "cat \"$1\" | \"$0\" volume import - small --size 64MiB",
+                                "cat \"$1\" | \"$0\" volume import - small --size 4MiB",
                                 mirach,
                                 image.toString())
                         .env("MIRACH_ENDPOINT", cluster.endpoints())

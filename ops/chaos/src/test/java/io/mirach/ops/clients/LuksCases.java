@@ -168,8 +168,9 @@ abstract class LuksCases {
      * A new leader renames its group's open segment. A search that has missed it does not count.
      */
     private static List<String> filesWith(List<String> texts, Path place) {
+        // Without -z, long runs of zeroes are lines that grep keeps in memory.
         Command search =
-                Command.of("grep", "-rlaF", "-e", String.join("\n", texts), place.toString())
+                Command.of("grep", "-rlazF", "-e", String.join("\n", texts), place.toString())
                         .env("LC_ALL", "C");
         Command.Result found =
                 await().atMost(LIMIT)
