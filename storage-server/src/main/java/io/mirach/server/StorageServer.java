@@ -36,4 +36,12 @@ public final class StorageServer implements AutoCloseable {
     public void close() {
         process.close();
     }
+
+    /**
+     * Like {@link #close}, when all nodes of the cluster stop. It hands over no leadership, because
+     * it would wait seconds for a successor that has just stopped.
+     */
+    public void closeWithCluster() {
+        process.close(/* handOver= */ false);
+    }
 }

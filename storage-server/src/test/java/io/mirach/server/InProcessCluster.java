@@ -252,7 +252,7 @@ public final class InProcessCluster implements AutoCloseable {
         clients.forEach(MirachClient::close);
         for (StorageServer server : servers) {
             if (server != null) {
-                server.close();
+                server.closeWithCluster();
             }
         }
     }

@@ -154,6 +154,6 @@ final class LoopbackCluster implements AutoCloseable {
     @Override
     public void close() {
         client.ifPresent(MirachClient::close);
-        servers.forEach(StorageServer::close);
+        servers.forEach(StorageServer::closeWithCluster);
     }
 }

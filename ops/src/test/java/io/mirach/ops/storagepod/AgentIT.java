@@ -46,7 +46,7 @@ class AgentIT {
 
     @AfterEach
     void stop() {
-        nodes.values().forEach(StorageServer::close);
+        nodes.values().forEach(StorageServer::closeWithCluster);
     }
 
     @Test

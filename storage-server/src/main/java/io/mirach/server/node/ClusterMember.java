@@ -343,9 +343,15 @@ public final class ClusterMember implements AutoCloseable {
 
     @Override
     public void close() {
+        close(/* handOver= */ true);
+    }
+
+    void close(boolean handOver) {
         // First those who give orders.
         threads.stop();
-        handOver();
+        if (handOver) {
+            handOver();
+        }
         boolean outvoted = hasOutvotedMap();
         opened.forEach(Runnable::run);
         if (outvoted) {

@@ -219,6 +219,13 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
 
     @Override
     public void close() {
+        close(/* handOver= */ true);
+    }
+
+    /**
+     * @param handOver whether the node first asks other nodes to lead its groups
+     */
+    public void close(boolean handOver) {
         // Not under the lock: a request that holds it must be able to end.
         Optional<AdminServer> http;
         synchronized (this) {
@@ -230,7 +237,7 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
         }
         http.ifPresent(AdminServer::close);
         synchronized (this) {
-            member.ifPresent(ClusterMember::close);
+            member.ifPresent(running -> running.close(handOver));
             identity.close();
         }
         metrics.close();
