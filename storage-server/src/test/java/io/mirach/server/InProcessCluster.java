@@ -41,6 +41,8 @@ public final class InProcessCluster implements AutoCloseable {
     private final List<MirachClient> clients = new ArrayList<>();
 
     private Credentials credentials = Credentials.NONE;
+    // Null after a change, so that no call meets a connection to a node that has stopped.
+    private volatile AdminClient admin;
 
     /** What nodes said when they could not go on. */
     public final List<String> failures = new CopyOnWriteArrayList<>();
@@ -123,6 +125,7 @@ public final class InProcessCluster implements AutoCloseable {
 
     /** A node has other addresses, and knows of no other's; it must be stopped. */
     public void renumber(int index) {
+        admin = null;
         NodeConfig old = configs.get(index);
         int port = LoopbackPorts.findFree(2 + old.dataDirs().size());
         configs.set(
@@ -140,11 +143,13 @@ public final class InProcessCluster implements AutoCloseable {
     /** A node has another configuration; it must be stopped. */
     public void reconfigure(int index, UnaryOperator<NodeConfig> change) {
         configs.set(index, change.apply(configs.get(index)));
+        admin = null;
     }
 
     /** Of the admin clients from now on. */
     public void callAs(Credentials user) {
         credentials = user;
+        admin = null;
     }
 
     public int size() {
@@ -173,6 +178,7 @@ public final class InProcessCluster implements AutoCloseable {
                 StorageServer.start(
                         configs.get(index),
                         (what, cause) -> failures.add(configs.get(index).name() + ": " + what));
+        admin = null;
     }
 
     public void startAll() throws IOException {
@@ -184,6 +190,7 @@ public final class InProcessCluster implements AutoCloseable {
     public void stop(int index) {
         servers[index].close();
         servers[index] = null;
+        admin = null;
     }
 
     /**
@@ -204,18 +211,24 @@ public final class InProcessCluster implements AutoCloseable {
         return admin().initCluster(new InitRequest(httpAddresses(), onePerDir));
     }
 
-    /** An admin client that asks the nodes in order. */
+    /** Asks the nodes in order. It keeps its connections until a node starts or stops. */
     public AdminClient admin() {
-        return new AdminClient(
-                httpAddresses().stream().map(HttpEndpoint::parse).toList(),
-                credentials,
-                Duration.ofSeconds(15),
-                Duration.ofSeconds(90));
+        AdminClient kept = admin;
+        if (kept == null) {
+            kept = newAdmin(httpAddresses());
+            admin = kept;
+        }
+        return kept;
     }
 
+    /** Asks one node, on a new connection. */
     public AdminClient admin(int index) {
+        return newAdmin(List.of(httpAddresses().get(index)));
+    }
+
+    private AdminClient newAdmin(List<String> addresses) {
         return new AdminClient(
-                List.of(HttpEndpoint.parse(httpAddresses().get(index))),
+                addresses.stream().map(HttpEndpoint::parse).toList(),
                 credentials,
                 Duration.ofSeconds(15),
                 Duration.ofSeconds(90));
