@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -26,9 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
 class BackfillIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final long MIB = 1 << 20;
-    private static final int WRITE_BYTES = 1 << 20;
+    private static final int WRITE_BYTES = 512 << 10;
     private static final int IN_FLIGHT = 8;
-    private static final long VOLUME_BYTES = 768 * MIB;
+    private static final long VOLUME_BYTES = 768L * WRITE_BYTES;
 
     @TempDir Path folder;
 
@@ -40,7 +40,7 @@ class BackfillIT {
                         draft.replication =
                                 new NodeConfig.Replication(
                                         32 * MIB,
-                                        32 * MIB,
+                                        16 * MIB,
                                         bytesPerSecond,
                                         32 * MIB,
                                         16 * MIB,
@@ -77,7 +77,7 @@ class BackfillIT {
         byte[] expected(int piece) {
             byte[] bytes = new byte[WRITE_BYTES];
             if (versions[piece] > 0) {
-                new Random(piece * 1000L + versions[piece]).nextBytes(bytes);
+                new SplittableRandom(piece * 1000L + versions[piece]).nextBytes(bytes);
             }
             return bytes;
         }
@@ -97,7 +97,7 @@ class BackfillIT {
     @Test
     void nodeThatWasAwayTooLongIsBroughtUpUnderLoad() throws Exception {
         try (InProcessCluster cluster =
-                new InProcessCluster(folder, 3, 1, config -> littleLog(config, 60 * MIB))) {
+                new InProcessCluster(folder, 3, 1, config -> littleLog(config, 30 * MIB))) {
             cluster.startAll();
             cluster.init();
             cluster.awaitHealthy();
@@ -115,7 +115,7 @@ class BackfillIT {
             for (int piece = 0; piece < 560; piece++) {
                 writer.write(piece);
             }
-            volume.discard(100 * MIB, 30 * (int) MIB).get(60, TimeUnit.SECONDS);
+            volume.discard(100L * WRITE_BYTES, 30 * WRITE_BYTES).get(60, TimeUnit.SECONDS);
             for (int piece = 100; piece < 130; piece++) {
                 writer.versions[piece] = 0;
             }
@@ -124,17 +124,18 @@ class BackfillIT {
             cluster.start(2);
             // It goes on meanwhile: what was copied changes again.
             int next = 0;
-            while (cluster.admin().placementGroups().stream()
-                    .anyMatch(pg -> pg.state() != PgView.Condition.HEALTHY)) {
+            while (!isHealthy(cluster)) {
                 assertThat(next).as("pieces until it was brought up").isLessThan(6000);
                 writer.write(next++ % 700);
                 writer.finish();
                 if (next == 10 || next == 40) {
                     // In the middle of it: it goes on with what it has.
+                    awaitCopying(cluster);
                     cluster.stop(2);
                     cluster.start(2);
                 } else if (next == 70) {
                     // A source goes away: another one leads then.
+                    awaitCopying(cluster);
                     cluster.stop(1);
                     cluster.start(1);
                 }
@@ -154,6 +155,20 @@ class BackfillIT {
             cluster.awaitHealthy();
             assertThat(cluster.failures).isEmpty();
         }
+    }
+
+    private static boolean isHealthy(InProcessCluster cluster) {
+        return cluster.admin().placementGroups().stream()
+                .allMatch(pg -> pg.state() == PgView.Condition.HEALTHY);
+    }
+
+    /** On a fast machine the writes are done before the copy has begun. */
+    private static void awaitCopying(InProcessCluster cluster) {
+        await().atMost(SOON).until(() -> copiedBytes(cluster) > 0 || isHealthy(cluster));
+    }
+
+    private static long copiedBytes(InProcessCluster cluster) {
+        return cluster.admin().status().pgs().copying().map(copy -> copy.doneBytes()).orElse(0L);
     }
 
     private static List<PgView.Member> members(InProcessCluster cluster) {

@@ -20,7 +20,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -33,10 +33,10 @@ import org.slf4j.LoggerFactory;
 class CatchUpIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final int MIB = 1 << 20;
-    private static final int VOLUME_BYTES = 100 * MIB;
+    private static final int VOLUME_BYTES = 50 * MIB;
     private static final int HOT_BYTES = 256 << 10;
 
-    private final Random random = new Random(1);
+    private final SplittableRandom random = new SplittableRandom(1);
     private final ListAppender<ILoggingEvent> said = new ListAppender<>();
     private final ch.qos.logback.classic.Logger log =
             (ch.qos.logback.classic.Logger)
@@ -111,7 +111,7 @@ class CatchUpIT {
         assertThat(receivedKiB << 10).isBetween((long) HOT_BYTES, VOLUME_BYTES / 50L);
     }
 
-    /** At the configured rate this copy would take 100 s. */
+    /** At the configured rate this copy would take 50 s, and a write waits 30 s at most. */
     private void loseTheLeaderAmidACopy() throws Exception {
         cluster.stop(2);
         writeAll();
@@ -158,7 +158,7 @@ class CatchUpIT {
     private void write(int offset, int length) throws Exception {
         byte[] bytes = new byte[length];
         random.nextBytes(bytes);
-        volume.write(offset, Unpooled.wrappedBuffer(bytes)).get(80, TimeUnit.SECONDS);
+        volume.write(offset, Unpooled.wrappedBuffer(bytes)).get(30, TimeUnit.SECONDS);
     }
 
     private PgView group() {
