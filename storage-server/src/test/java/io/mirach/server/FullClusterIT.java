@@ -22,6 +22,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.store.space.FileStores;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -237,7 +238,7 @@ class FullClusterIT {
     private void requireContent() throws Exception {
         for (int mib = 0; mib < writtenMib; mib++) {
             ByteBuf read = volume.read((long) mib * MIB, MIB).get();
-            assertThat(read).isEqualTo(Unpooled.wrappedBuffer(content(mib)));
+            assertThat(ByteBufUtil.getBytes(read)).isEqualTo(content(mib));
             read.release();
         }
     }

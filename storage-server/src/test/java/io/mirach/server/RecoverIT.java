@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Two of a placement group's three replicas are gone for good; it goes on from the third. */
 class RecoverIT {
     private static final Duration SOON = Duration.ofSeconds(120);
-    private static final int EXTENT_BYTES = 1 << 20;
+    private static final int EXTENT_BYTES = 256 << 10;
     private static final int EXTENTS = 16;
 
     @TempDir Path folder;

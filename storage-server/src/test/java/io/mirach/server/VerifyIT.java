@@ -32,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The replicas of a running cluster are compared; one was changed while its node was down. */
 class VerifyIT {
     private static final Duration SOON = Duration.ofSeconds(60);
-    private static final int EXTENT_BYTES = 1 << 20;
-    private static final long VOLUME_BYTES = 64L << 20;
+    private static final int EXTENT_BYTES = 256 << 10;
+    private static final long VOLUME_BYTES = 64L * EXTENT_BYTES;
 
     @TempDir Path folder;
 
