@@ -93,12 +93,12 @@ class DataRunsTest {
         }
     }
 
-    /** More than there is memory for: 3 million. */
+    /** More than there is memory for: 1.1 million, where 2^20 are kept. */
     @Test
     @Tag("slow")
     void ofVeryManyHolesTheSmallerOnesAreForgotten() throws IOException {
         long step = 128 << 10;
-        int ranges = 6_000_000;
+        int ranges = 2_200_000;
         InputStream map =
                 new SequenceInputStream(
                         new Enumeration<>() {

@@ -99,7 +99,7 @@ class ClusterAtRestTest {
     private static final VolumeId VM1 = new VolumeId(1);
     private static final Duration DAY = Duration.ofDays(1);
 
-    // A stack trace for each heartbeat of three hours would take most of the time.
+    // A stack trace for each heartbeat of an hour would take most of the time.
     private static final ByteBufAllocator UNTRACKED = new UnpooledByteBufAllocator(false, true);
 
     @TempDir Path folder;
@@ -385,7 +385,8 @@ class ClusterAtRestTest {
 
         log.logged.clear();
         groupOrders.clear();
-        for (int i = 0; i < Duration.ofMinutes(Rounds.of(180, 5)).toSeconds(); i++) {
+        // The leader's longest timer that is shorter than a day takes an hour.
+        for (int i = 0; i < Duration.ofMinutes(Rounds.of(70, 5)).toSeconds(); i++) {
             assertThat(second(leader, epoch)).as("after %s s", i).isEmpty();
         }
         assertThat(log.logged).isEmpty();
