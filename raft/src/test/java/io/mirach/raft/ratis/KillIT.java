@@ -33,6 +33,8 @@ class KillIT {
                         List.of(
                                 ProcessHandle.current().info().command().orElse("java"),
                                 "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2",
+                                "-XX:TieredStopAtLevel=1",
+                                "-XX:+UseSerialGC",
                                 "-Xmx512m",
                                 "-ea",
                                 "-cp",
