@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.zip.CRC32;
 
 /**
  * A deterministic state machine for tests: a list of commands, each answered with its place in the
@@ -112,15 +113,19 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
             List<Receipt> receipts = new ArrayList<>(batch.size());
             for (ByteBuf command : batch) {
                 bytes += command.readableBytes();
-                String text =
-                        keeps
-                                ? command.toString(StandardCharsets.UTF_8)
-                                : Integer.toHexString(command.hashCode());
+                String text = keeps ? command.toString(StandardCharsets.UTF_8) : hash(command);
                 receipts.add(new Receipt(commands.size(), position, batch.size(), text));
                 commands.add(text);
             }
             return receipts;
         }
+    }
+
+    /** The quick compiler has an intrinsic for this checksum only. */
+    private static String hash(ByteBuf command) {
+        CRC32 crc = new CRC32();
+        crc.update(command.nioBuffer());
+        return Long.toHexString(crc.getValue());
     }
 
     /** Also finds the commands where the log is said to have them. */

@@ -20,10 +20,10 @@ import io.mirach.raft.ReplicaStatus.Role;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ratis.LedgerStateMachine.Receipt;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -317,7 +317,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     static ByteBuf command(String text) {
-        return ByteBufUtil.writeUtf8(PooledByteBufAllocator.DEFAULT, text);
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        return PooledByteBufAllocator.DEFAULT.buffer(bytes.length).writeBytes(bytes);
     }
 
     static <T> T get(CompletableFuture<T> future) {
