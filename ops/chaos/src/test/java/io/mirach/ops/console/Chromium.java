@@ -13,6 +13,17 @@ import java.util.Map;
 
 /** The machine's own Chromium, headless and with a home of its own. It checks certificates. */
 final class Chromium implements AutoCloseable {
+    // Each window would load its address bar's popups as web pages, for two seconds of CPU time.
+    private static final String POPUPS = "WebUIOmniboxPopup,WebUIOmniboxAimPopup";
+
+    // Our list of disabled features replaces Playwright's, so it repeats those for Linux.
+    private static final String PLAYWRIGHTS =
+            "AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,DialMediaRouteProvider,"
+                    + "GlobalMediaControls,HttpsUpgrades,LensOverlay,MediaRouter,PaintHolding,"
+                    + "ThirdPartyStoragePartitioning,BlockOriginHeaderModificationOnRedirect,"
+                    + "AvoidCorsURLLoaderRestartOnRedirect,Translate,OptimizationHints,"
+                    + "NetworkTimeServiceQuerying,AimEnabled";
+
     private final Playwright driver;
     private final Browser browser;
 
@@ -63,6 +74,7 @@ final class Chromium implements AutoCloseable {
                         .setEnv(environment)
                         .setArgs(
                                 List.of(
+                                        "--disable-features=" + POPUPS + "," + PLAYWRIGHTS,
                                         "--disable-gpu",
                                         "--disable-quic",
                                         "--disable-smooth-scrolling",
