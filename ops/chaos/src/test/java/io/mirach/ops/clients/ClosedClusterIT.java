@@ -1,13 +1,15 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.Terminal.printedCommands;
+import static io.mirach.ops.clients.TestCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.AccessView;
-import io.mirach.tls.Token;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,8 +17,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
@@ -65,34 +67,39 @@ class ClosedClusterIT {
                         .toList());
     }
 
+    private String[] words(String line) {
+        return Stream.of(line.split(" ", -1))
+                .map(word -> word.replace("~/", folder + "/"))
+                .toArray(String[]::new);
+    }
+
     private Command mirach(String line) {
-        String launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach").toString();
-        return inHost(
-                        Stream.concat(
-                                        Stream.of(launcher),
-                                        Stream.of(line.split(" ", -1))
-                                                .map(word -> word.replace("~/", folder + "/")))
-                                .toArray(String[]::new))
-                .env("MIRACH_JAVA_OPTS", "-XX:TieredStopAtLevel=1")
+        return inHost(words(TestCluster.LAUNCHER + " " + line))
+                .env("MIRACH_JAVA_OPTS", TestCluster.QUICK_START)
                 .env("MIRACH_ENDPOINT", "")
                 .env("XDG_STATE_HOME", folder.toString())
                 .env("XDG_CONFIG_HOME", folder.toString());
     }
 
     private Command atSocket(int node, String line) {
-        return mirach(line + " --endpoint unix:~/state-" + node + "/admin.sock");
+        return mirach(line + " --endpoint unix:" + socket(node));
     }
 
+    private Path socket(int node) {
+        return folder.resolve("state-" + node + "/admin.sock");
+    }
+
+    /** In this JVM, outside the namespace: only for commands that need no port. */
     private String asRoot(int node, String line) {
-        return atSocket(node, line).run(LIMIT);
+        return terminal(node).run(InputStream.nullInputStream(), words(line));
     }
 
-    /** The commands that one has printed, without the program's name. */
-    private static List<String> printed(String output) {
-        return output.lines()
-                .filter(line -> line.startsWith("mirach "))
-                .map(line -> line.substring("mirach ".length()))
-                .toList();
+    private String refusedAsRoot(int node, String line) {
+        return refused(terminal(node).attempt(InputStream.nullInputStream(), words(line)));
+    }
+
+    private Terminal terminal(int node) {
+        return new Terminal(folder, Map.of("MIRACH_ENDPOINT", "unix:" + socket(node)));
     }
 
     private void start(String what, String name, String yaml) throws IOException {
@@ -102,23 +109,18 @@ class ClosedClusterIT {
         started.add(mirach(what + " start --config ~/" + name + ".yaml").start());
     }
 
-    private void awaitFile(String name) {
-        await().atMost(LIMIT).until(() -> Files.exists(folder.resolve(name)));
+    private static String refused(Command command) {
+        return refused(command.start().end(LIMIT));
     }
 
-    private static String refused(Command command) {
-        Command.Result result = command.start().end(LIMIT);
+    private static String refused(Command.Result result) {
         assertThat(result.exitCode()).as(result.output()).isNotZero();
         return result.output();
     }
 
     private String withTls(String export, String client) {
-        return "nbds://"
-                + HOST
-                + ":10809/"
-                + export
-                + "?tls-certificates="
-                + folder.resolve(client);
+        return "nbds://%s:10809/%s?tls-certificates=%s"
+                .formatted(HOST, export, folder.resolve(client));
     }
 
     private void formCluster() throws IOException {
@@ -135,16 +137,20 @@ class ClosedClusterIT {
                     """
                             .replace("N", "" + node));
         }
-        IntStream.rangeClosed(1, 3).forEach(node -> awaitFile("state-" + node + "/admin.sock"));
-        List<String> joins = printed(asRoot(1, "cluster init --placement-groups 3"));
+        for (int node = 1; node <= 3; node++) {
+            AdminClient root = AdminClient.ofSocket(socket(node));
+            awaitByCommand().atMost(LIMIT).ignoreExceptions().untilAsserted(root::node);
+        }
+        List<String> joins = printedCommands(asRoot(1, "cluster init --placement-groups 3"));
         asRoot(2, joins.get(0));
-        assertThat(refused(atSocket(1, "status"))).contains("waiting for 1 more node to join");
-        assertThat(refused(atSocket(2, "status"))).contains("this node has joined");
-        assertThat(refused(atSocket(3, "status")))
+        assertThat(refusedAsRoot(1, "status")).contains("waiting for 1 more node to join");
+        assertThat(refusedAsRoot(2, "status")).contains("this node has joined");
+        assertThat(refusedAsRoot(3, "status"))
                 .contains("no cluster yet")
                 .doesNotContain("--endpoint");
         asRoot(3, joins.get(1));
-        mirach(printed(asRoot(3, "user add alice --role admin")).get(0)).run(LIMIT);
+        String invitation = atSocket(3, "user add alice --role admin").run(LIMIT);
+        mirach(printedCommands(invitation).get(0)).run(LIMIT);
         start(
                 "gateway",
                 "hv",
@@ -153,27 +159,24 @@ class ClosedClusterIT {
                 listen: [unix://~/nbd.sock, tcp://HOST:10809]
                 state-dir: ~/state-hv
                 """);
-        mirach(
-                        printed(mirach("gateway add hv --host " + HOST).run(LIMIT)).get(0)
-                                + " --config ~/hv.yaml")
-                .run(LIMIT);
+        String join = printedCommands(mirach("gateway add hv --host " + HOST).run(LIMIT)).get(0);
+        mirach(join + " --config ~/hv.yaml").run(LIMIT);
     }
 
     @Test
     void eachClientGetsItsOwnVolumeAndNoOther() throws IOException, InterruptedException {
         formCluster();
+        Files.writeString(folder.resolve("ca.pem"), asRoot(1, "ca show --pem"));
         for (String name : List.of("near", "far")) {
-            mirach("volume create " + name + " --size 8MiB").run(LIMIT);
+            asRoot(1, "volume create " + name + " --size 8MiB");
         }
-        for (String client : List.of("host7", "host8")) {
-            mirach("gateway client-cert " + client + " --dir ~/" + client).run(LIMIT);
-        }
-        await().atMost(LIMIT)
-                .until(() -> mirach("gateway ls").run(LIMIT), output -> output.contains("nbds://"));
+        mirach("gateway client-cert host7 --dir ~/host7").run(LIMIT);
+        asRoot(1, "gateway client-cert host8 --dir ~/host8");
+        awaitByCommand().atMost(LIMIT).until(() -> asRoot(1, "gateway ls").contains("nbds://"));
         assertThat(mirach("attach far --to host7 --gateway hv").run(LIMIT))
                 .contains("nbds://" + HOST + ":10809/far");
         String own = "nbd+unix:///near?socket=" + folder.resolve("nbd/near.sock");
-        assertThat(mirach("attach near --owner " + NOBODY).run(LIMIT)).contains(own);
+        assertThat(asRoot(1, "attach near --owner " + NOBODY)).contains(own);
 
         rootNeedsNoUserAndLeavesNoToken();
         rootGetsALinkThatLogsInOnce();
@@ -214,7 +217,7 @@ class ClosedClusterIT {
     }
 
     private List<AccessView> tokensOfRoot() {
-        return new AccessClient(AdminClient.ofSocket(folder.resolve("state-1/admin.sock")))
+        return new AccessClient(AdminClient.ofSocket(socket(1)))
                 .all().stream().filter(access -> access.name().startsWith("root+")).toList();
     }
 
@@ -223,8 +226,8 @@ class ClosedClusterIT {
         new Random(1).nextBytes(image);
         Files.write(folder.resolve("in.raw"), image);
         try (Command.Running top = atSocket(1, "top -o json --interval 1").start()) {
-            asRoot(1, "volume import ~/in.raw by-root");
-            asRoot(2, "volume export by-root ~/out.raw");
+            atSocket(1, "volume import ~/in.raw by-root").run(LIMIT);
+            atSocket(2, "volume export by-root ~/out.raw").run(LIMIT);
             assertThat(folder.resolve("out.raw")).hasBinaryContent(image);
             await().atMost(LIMIT).until(() -> top.output().contains("volumes"));
             assertThat(tokensOfRoot())
@@ -238,7 +241,8 @@ class ClosedClusterIT {
     }
 
     private void rootGetsALinkThatLogsInOnce() {
-        String code = asRoot(2, "console").replaceAll("(?s).*#/login\\?code=(\\S+).*", "$1");
+        String link = atSocket(2, "console").run(LIMIT);
+        String code = link.replaceAll("(?s).*#/login\\?code=(\\S+).*", "$1");
         String[] logIn = {
             "curl",
             "-sk",
@@ -260,27 +264,30 @@ class ClosedClusterIT {
     }
 
     private void theProxmoxPluginWorksWithAPlatformsToken() throws IOException {
-        mirach("project set pve").run(LIMIT);
-        String token =
-                mirach("token create proxmox --role platform --project pve")
-                        .run(LIMIT)
-                        .lines()
-                        .filter(line -> Token.parse(line).isPresent())
-                        .findFirst()
-                        .orElseThrow();
-        Path ca = Files.writeString(folder.resolve("ca.pem"), mirach("ca show --pem").run(LIMIT));
-
-        mirach("pool create fast --placement-groups 1 --max-bytes 64MiB").run(LIMIT);
+        Path token = Files.writeString(folder.resolve("token"), platformToken("proxmox", "pve"));
+        asRoot(1, "pool create fast --placement-groups 1 --max-bytes 64MiB");
+        // Each has a storage of its own.
+        List<Command.Running> scripts = new ArrayList<>();
         for (String tests : List.of("plugin.t", "sequences.t")) {
-            inHost(TestCluster.projectDir().resolve("ops/proxmox/t/" + tests).toString())
-                    .env("MIRACH_POOL", "fast")
-                    .env("MIRACH_ENDPOINT", HOST + ":7410," + HOST + ":7420")
-                    .env(
-                            "MIRACH_TOKEN_FILE",
-                            Files.writeString(folder.resolve("token"), token).toString())
-                    .env("MIRACH_CA", ca.toString())
-                    .run(LIMIT);
+            scripts.add(
+                    inHost(TestCluster.projectDir().resolve("ops/proxmox/t/" + tests).toString())
+                            .env("MIRACH_POOL", "fast")
+                            .env("MIRACH_ENDPOINT", HOST + ":7410," + HOST + ":7420")
+                            .env("MIRACH_TOKEN_FILE", token.toString())
+                            .env("MIRACH_CA", folder.resolve("ca.pem").toString())
+                            .start());
         }
+        started.addAll(scripts);
+        for (Command.Running script : scripts) {
+            Command.Result result = script.end(LIMIT.multipliedBy(2));
+            assertThat(result.exitCode()).as("%s%n%s", script.words(), result.output()).isZero();
+        }
+    }
+
+    /** For a new project. */
+    private String platformToken(String name, String project) {
+        asRoot(1, "project set " + project);
+        return asRoot(1, "token create " + name + " --role platform --project " + project).strip();
     }
 
     private void aVolumesSocketIsForItsOwner(String uri) {
@@ -343,7 +350,7 @@ class ClosedClusterIT {
 
         await().atMost(LIMIT).until(guest::output, output -> output.contains("write failed"));
         refused(inHost("nbdinfo", "--size", withTls("far", "host7")));
-        assertThat(mirach("gateway client-cert host7 --dir ~/host7").run(LIMIT))
+        assertThat(asRoot(1, "gateway client-cert host7 --dir ~/host7"))
                 .contains("it has a new one");
     }
 
@@ -395,13 +402,14 @@ class ClosedClusterIT {
     private void enrolAndOrder(String key) {
         assertThat(asDriver("POST", "/gateways", "{'name': 'edge', 'keySha256': '" + key + "'}"))
                 .endsWith("204");
-        await().atMost(LIMIT)
+        awaitByCommand()
+                .atMost(LIMIT)
                 .until(() -> asDriver("GET", "/gateways"), all -> all.contains("\"edge\""));
         assertThat(asDriver("POST", "/volumes/ordered/export?wait=60s", "{}")).endsWith("200");
     }
 
     private String edgesKey() {
-        return mirach("gateway key --config ~/edge.yaml").run(LIMIT).strip();
+        return asRoot(1, "gateway key --config ~/edge.yaml").strip();
     }
 
     private String atEdge(String export) {
@@ -409,16 +417,8 @@ class ClosedClusterIT {
     }
 
     private void aDriverAndItsGatewayStayInTheirProject() throws IOException, InterruptedException {
-        mirach("project set cloud").run(LIMIT);
-        String made = mirach("token create cinder --role platform --project cloud").run(LIMIT);
-        Files.writeString(
-                folder.resolve("token"),
-                "Authorization: Bearer "
-                        + made.lines()
-                                .filter(line -> line.startsWith("mirach_"))
-                                .findFirst()
-                                .orElseThrow());
-        Files.writeString(folder.resolve("ca.pem"), mirach("ca show --pem").run(LIMIT));
+        String token = platformToken("cinder", "cloud");
+        Files.writeString(folder.resolve("token"), "Authorization: Bearer " + token);
         for (String name : List.of("ordered", "unordered")) {
             assertThat(
                             asDriver(
@@ -441,9 +441,9 @@ class ClosedClusterIT {
         for (String export : List.of("unordered", "unordered@night", "far")) {
             refused(inHost("nbdinfo", "--size", atEdge(export)));
         }
-        assertThat(refused(mirach("attach far --gateway edge")))
+        assertThat(refusedAsRoot(1, "attach far --gateway edge"))
                 .contains("only the orders of project cloud");
-        assertThat(mirach("attach near --owner " + NOBODY).run(LIMIT))
+        assertThat(asRoot(1, "attach near --owner " + NOBODY))
                 .as("at the only gateway that may get it")
                 .contains("nbd/near.sock");
 
