@@ -7,10 +7,12 @@ import io.mirach.admin.SnapshotView;
 import io.mirach.client.MirachClient;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
+import io.mirach.model.Block;
 import io.mirach.model.Volume;
 import io.mirach.ops.chaos.cluster.S3Server;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,8 +78,11 @@ class TwoSitesIT {
         first.mirach("backup-store add paris " + store);
         second.mirach("backup-store add paris " + store);
 
-        // Two parts, and a hole at the end.
+        // Two parts, and a hole at the end. They compress well, which spares the slow cipher.
         byte[] content = Arrays.copyOf(noise(17), 24 * MIB);
+        for (int at = 0; at < content.length; at += Block.BYTES) {
+            Arrays.fill(content, at + 256, at + Block.BYTES, content[at]);
+        }
         first.mirach("volume create vm --size 24MiB");
         first.write("vm", 0, content);
         first.mirach("backup schedule vm --to paris --every 3650d --keep 3650d");
@@ -92,7 +97,8 @@ class TwoSitesIT {
         second.mirach("backup restore paris/vm");
         assertSame(second.read("vm"), content);
         Path image = temp.resolve("vm.raw");
-        Command withoutCluster = toFile(image);
+        Command withoutCluster = second.cluster.command(toFile(image));
+        s3.variables().forEach(withoutCluster::env);
         second.cluster.killEverything();
         withoutCluster.run(LIMIT);
         assertSame(Files.readAllBytes(image), content);
@@ -125,9 +131,10 @@ class TwoSitesIT {
         put(parts.get(0), other);
         put(parts.get(1), one);
         assertNothingIsRestored("BACKUP_DAMAGED");
-        put(parts.get(0), one);
-        put(parts.get(1), Arrays.copyOf(other, other.length / 2));
+        put(parts.get(0), Arrays.copyOf(one, one.length / 2));
+        put(parts.get(1), other);
         assertNothingIsRestored("BACKUP_DAMAGED");
+        put(parts.get(0), one);
         other[other.length / 2] ^= 1;
         put(parts.get(1), other);
         assertNothingIsRestored("BACKUP_DAMAGED");
@@ -164,16 +171,18 @@ class TwoSitesIT {
                                 volume.name().equals("vm")
                                         && volume.state() != Volume.State.DELETING);
         Path folder = Files.createTempDirectory(temp, "image");
-        Command.Result refused = toFile(folder.resolve("vm.raw")).start().end(LIMIT);
+        Command.Result refused =
+                new Terminal(temp, s3.variables())
+                        .attempt(InputStream.nullInputStream(), toFile(folder.resolve("vm.raw")));
         assertThat(refused.exitCode()).isNotZero();
         assertThat(refused.output()).contains(code);
         assertThat(folder).isEmptyDirectory();
     }
 
     private void takeOver() {
-        first.mirach("volume create db-data --size 32MiB");
+        first.mirach("volume create db-data --size 8MiB");
         first.mirach("volume create db-log --size 1MiB");
-        first.write("db-data", MIB, noise(24));
+        first.write("db-data", MIB, noise(6));
         first.mirach("backup schedule db-data db-log --to paris --every 10s --keep 1h");
         List<Long> countedAtMs = new CopyOnWriteArrayList<>();
         try (MirachClient guest = first.connect()) {
@@ -228,7 +237,7 @@ class TwoSitesIT {
     }
 
     private void failBack() {
-        second.write("db-data", 20 * MIB, noise(10));
+        second.write("db-data", 6 * MIB, noise(2));
         second.mirach("backup now db-data");
         first.cluster.heal();
         await().until(() -> first.cluster.attempt("status").output().contains("SPLIT_BRAIN"));
@@ -246,7 +255,7 @@ class TwoSitesIT {
         }
         first.mirach("standby create paris/db-data --fail-back");
         assertThat(parts(second, "db-data").stream().mapToLong(part -> get(part).length).sum())
-                .isBetween(10L * MIB, 11L * MIB);
+                .isBetween(2L * MIB, 3L * MIB);
         hidden.forEach(this::put);
         assertThat(first.cluster.attempt("status").output()).doesNotContain("SPLIT_BRAIN");
 
@@ -271,16 +280,10 @@ class TwoSitesIT {
         assertSame(first.read("rescued"), own);
     }
 
-    private Command toFile(Path image) {
-        Command command =
-                second.cluster.command(
-                        "backup restore vm --from %s --keys %s --file %s"
-                                .formatted(store, key.getParent(), image)
-                                .split(" "));
-        for (Map.Entry<String, String> variable : s3.variables().entrySet()) {
-            command = command.env(variable.getKey(), variable.getValue());
-        }
-        return command;
+    private String[] toFile(Path image) {
+        return "backup restore vm --from %s --keys %s --file %s"
+                .formatted(store, key.getParent(), image)
+                .split(" ");
     }
 
     private List<String> parts(Site site, String volume) {
