@@ -1,5 +1,6 @@
 package io.mirach.ops.packages;
 
+import static io.mirach.ops.clients.TestCluster.QUICK_START;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -46,7 +47,16 @@ class PackagesIT {
         String key = temp.resolve("release.key").toString();
         run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key);
         run("openssl", "pkey", "-in", key, "-pubout", "-out", publicKey());
-        run("../package", "--from", HOME.toString(), "--to", MADE.toString(), "--sign", key);
+        run(
+                "env",
+                "JDK_JAVA_OPTIONS=" + QUICK_START,
+                "../package",
+                "--from",
+                HOME.toString(),
+                "--to",
+                MADE.toString(),
+                "--sign",
+                key);
         for (Path file : filesBelow(MADE)) {
             if (file.toString().endsWith(".deb")) {
                 String name = run("dpkg-deb", "--field", file.toString(), "Package").strip();
@@ -84,7 +94,7 @@ class PackagesIT {
     void theyHoldEveryClassOfOursThatTheirClassesUse() throws Exception {
         List<String> jdeps =
                 new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/jdeps"));
-        jdeps.addAll(List.of("-verbose:class", "--regex", "io\\.mirach\\..*"));
+        jdeps.addAll(List.of("-J" + QUICK_START, "-verbose:class", "--regex", "io\\.mirach\\..*"));
         for (Path jar : filesBelow(opt())) {
             String name = jar.getFileName().toString();
             if (name.matches("mirach-.*\\.jar")) {
