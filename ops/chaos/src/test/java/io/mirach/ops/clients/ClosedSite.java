@@ -7,11 +7,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** A closed cluster of real processes on loopback. In commands and settings, ~/ is its folder. */
+/**
+ * The administrator and the backup workers of a closed cluster. In commands and settings, ~/ is
+ * their folder.
+ */
 final class ClosedSite implements AutoCloseable {
     static final Duration LIMIT = TestCluster.START_LIMIT;
 
@@ -21,16 +26,16 @@ final class ClosedSite implements AutoCloseable {
     private final Path folder;
     private final TestCluster cluster;
     private final Terminal terminal;
+    private final List<Process> workers = new ArrayList<>();
 
-    ClosedSite(Path folder) {
+    ClosedSite(TestCluster cluster, Path folder) {
         this.folder = folder;
-        this.cluster = new TestCluster(folder);
+        this.cluster = cluster;
         this.terminal = new Terminal(folder, variables);
     }
 
-    /** Forms the cluster, and logs in as the admin alice. */
-    void form() {
-        cluster.form(true);
+    /** As the admin alice. */
+    void logIn() {
         mirach(Terminal.printedCommands(cluster.asRoot(3, "user add alice --role admin")).get(0));
     }
 
@@ -41,8 +46,8 @@ final class ClosedSite implements AutoCloseable {
                         "state-dir: " + folder.resolve(name),
                         "endpoints: [" + cluster.processes().endpoints().get(0) + "]",
                         placed(settings));
-        // A worker's cipher needs the optimizing compiler.
-        cluster.startProcess("", "gateway start --config " + config);
+        String start = "gateway start --config " + config;
+        workers.add(cluster.startProcess(TestCluster.QUICK_START, start).process());
         String join = Terminal.printedCommands(mirach("gateway add " + name + " --backups")).get(0);
         mirach(join + " --config " + config);
     }
@@ -75,7 +80,7 @@ final class ClosedSite implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
-        cluster.close();
+    public void close() {
+        workers.forEach(worker -> worker.destroyForcibly().onExit().join());
     }
 }

@@ -21,12 +21,20 @@ final class CsiCluster implements AutoCloseable {
     private final TestCluster processes;
 
     CsiCluster(Path folder) {
-        this.folder = folder;
-        this.processes = new TestCluster(folder);
+        this(new TestCluster(folder));
+    }
+
+    CsiCluster(TestCluster processes) {
+        this.folder = processes.dir();
+        this.processes = processes;
     }
 
     void form() throws IOException {
         processes.form(true);
+        admitDriver();
+    }
+
+    void admitDriver() throws IOException {
         processes.saveAuthority();
         asRoot(3, "project set k8s");
         Files.writeString(folder.resolve("token"), token("csi", "k8s"));

@@ -35,15 +35,16 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * Backups of a closed cluster with two workers, to a real S3 server. Volume db is under its
  * project's key file. Volume files has locked backups, and a key of its own in a real Vault.
  */
-class ProtectedBackupsIT {
+abstract class ProtectedBackupCases {
     private static final String BUCKET = "backups";
     private static final String TEXT = "the minister's password";
     private static final int BLOCK_BYTES = 4096;
-    private static final int DB_BYTES = Integer.getInteger("mirach.backup.mib", 32) << 20;
+    private static final int DB_BYTES = 8 << 20;
     // So that only the test orders backups.
     private static final String RULE = " --to paris --every 3000d --keep 3000d";
 
     @TempDir Path folder;
+    private final TestCluster cluster;
     private S3Server s3;
     private VaultServer vault;
     private CountingProxy proxy;
@@ -54,6 +55,10 @@ class ProtectedBackupsIT {
     private String transitKey;
     private int copies;
 
+    ProtectedBackupCases(TestCluster cluster) {
+        this.cluster = cluster;
+    }
+
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void backupsCostWhatChangedAndEndOnlyWithTheirKey() throws Exception {
@@ -61,7 +66,7 @@ class ProtectedBackupsIT {
         try (S3Server ownS3 = new S3Server(S3Server.Kind.chosen(), folder.resolve("s3"));
                 VaultServer ownVault = new VaultServer(folder.resolve("vault"));
                 CountingProxy ownProxy = new CountingProxy(ownS3.port());
-                ClosedSite ownSite = new ClosedSite(folder)) {
+                ClosedSite ownSite = new ClosedSite(cluster, folder)) {
             s3 = ownS3;
             vault = ownVault;
             proxy = ownProxy;
@@ -80,9 +85,7 @@ class ProtectedBackupsIT {
 
     private void start() throws Exception {
         vault.start();
-        s3.start();
-        address = s3.makeBucket(BUCKET, true);
-        site.form();
+        site.logIn();
         site.variables.putAll(s3.variables());
         site.variables.putAll(vault.variables(vault.token("mirach-officer")));
         PrivateFiles.replace(folder.resolve("token"), vault.token("mirach-worker"));
@@ -103,6 +106,8 @@ class ProtectedBackupsIT {
                                     s3.credentialsFile(),
                                     worker.equals("two") ? "listen: [unix://~/nbd.sock]" : ""));
         }
+        s3.start();
+        address = s3.makeBucket(BUCKET, true);
         backups = new BackupClient(site.client());
         eventually(() -> assertThat(backups.summary().workers()).hasSize(2));
         // The worker that does not listen never announces itself.
@@ -154,12 +159,12 @@ class ProtectedBackupsIT {
         awaitRest();
         proxy.requests.clear();
 
-        write("db", 4000);
+        write("db", 1000);
         assertThat(proxy.requests).isEmpty();
         site.mirach("backup now db");
         List<CountingProxy.Request> all = List.copyOf(proxy.requests);
         assertThat(all.stream().mapToInt(CountingProxy.Request::bodyBytes).sum())
-                .isBetween(4000 * BLOCK_BYTES, 18 << 20);
+                .isBetween(1000 * BLOCK_BYTES, 4608 << 10);
         // Each is listed in docs/internals/backups.md.
         assertThat(all)
                 .extracting(request -> request.line().substring(0, 3))

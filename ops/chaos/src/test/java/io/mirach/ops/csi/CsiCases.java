@@ -28,18 +28,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Context;
 import io.grpc.Status;
-import io.mirach.admin.AdminClient;
-import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.PlatformClient;
 import io.mirach.admin.VolumeView;
-import io.mirach.admin.access.AccessClient;
-import io.mirach.cli.CliClock;
 import io.mirach.model.IoLimits;
 import io.mirach.model.VolumeLabels;
 import io.mirach.ops.clients.Command;
-import io.mirach.ops.csi.controller.Cluster;
-import io.mirach.ops.csi.controller.Upkeep;
+import io.mirach.ops.clients.TestCluster;
 import io.mirach.ops.csi.rpc.NodeId;
 import io.mirach.ops.csi.wire.ControllerExpandVolumeResponse;
 import io.mirach.ops.csi.wire.CreateVolumeRequest;
@@ -56,56 +51,58 @@ import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * CSI's rules, over gRPC against a closed cluster. {@link CsiGuestIT} has those that need disks.
  */
-class CsiIT {
-    @TempDir static Path folder;
-    private static CsiCluster cluster;
-    private static Command.Running controller;
-    private static Command.Running gatewayB;
-    private static CsiCaller csi;
-    private static NodeId a;
-    private static NodeId b;
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+public abstract class CsiCases {
+    private final Path folder;
+    private final CsiCluster cluster;
+    private Command.Running controller;
+    private Command.Running gatewayB;
+    @AutoClose private CsiCaller csi;
+    private NodeId a;
+    private NodeId b;
+    private LostNode lost;
+
+    protected CsiCases(TestCluster formed) {
+        folder = formed.dir();
+        cluster = new CsiCluster(formed);
+    }
 
     @BeforeAll
-    static void start() throws IOException {
-        cluster = new CsiCluster(folder);
-        cluster.form();
+    void start() throws IOException {
+        cluster.admitDriver();
         controller = cluster.startController();
         a = NodeId.of("a", folder.resolve("a"));
         b = NodeId.of("b", folder.resolve("b"));
         cluster.startGateway("a", LoopbackPorts.findFree(1));
         gatewayB = cluster.startGateway("b", LoopbackPorts.findFree(1));
         csi = new CsiCaller(folder.resolve("controller.sock"));
+        lost = new LostNode(cluster, csi);
+        lost.dieWithAVolume();
         csi.enrol(a);
         csi.enrol(b);
     }
 
-    @AfterAll
-    static void stop() throws IOException {
-        Optional.ofNullable(csi).ifPresent(CsiCaller::close);
-        cluster.close();
-    }
-
-    private static String volume(String name) {
+    private String volume(String name) {
         return csi.create(creation(name, 8 * MIB)).getVolumeId();
     }
 
-    private static List<String> hosts(String volume) {
+    private List<String> hosts(String volume) {
         return cluster.root().volume(volume).hosts().stream().map(HostOrderView::host).toList();
     }
 
@@ -113,7 +110,7 @@ class CsiIT {
         return DeleteSnapshotRequest.newBuilder().setSnapshotId(snapshot);
     }
 
-    private static ListSnapshotsResponse list(ListSnapshotsRequest.Builder request) {
+    private ListSnapshotsResponse list(ListSnapshotsRequest.Builder request) {
         return csi.call(request, ListSnapshotsResponse.getDefaultInstance());
     }
 
@@ -426,63 +423,10 @@ class CsiIT {
         TokenChange.makesOneVolume(cluster);
     }
 
+    /** Last, so that the other tests run while the cluster notices the loss. */
     @Test
+    @Order(Integer.MAX_VALUE)
     void upkeepRenewsTheTokenAndRemovesWhatHeldNothingForAWeek() {
-        AtomicLong nowNanos = new AtomicLong();
-        CliClock clock =
-                new CliClock() {
-                    @Override
-                    public long nanoTime() {
-                        return nowNanos.get();
-                    }
-
-                    @Override
-                    public long currentTimeMs() {
-                        throw new UnsupportedOperationException();
-                    }
-
-                    @Override
-                    public void pause(Duration time) {
-                        throw new UnsupportedOperationException();
-                    }
-                };
-        NodeId lost = NodeId.of("lost", folder.resolve("lost"));
-        int port = LoopbackPorts.findFree(1);
-        Command.Running gateway = cluster.startGateway("lost", port);
-        csi.enrol(lost);
-        String volume = volume("left behind");
-        csi.publish(volume, lost, EXT4);
-        gateway.process().destroyForcibly().onExit().join();
-        Supplier<List<GatewayView.State>> state =
-                () ->
-                        cluster.root().gateways().stream()
-                                .filter(each -> each.name().equals(lost.gateway()))
-                                .map(GatewayView::state)
-                                .toList();
-        await().atMost(LIMIT).until(() -> state.get().contains(GatewayView.State.DOWN));
-
-        AdminClient client = cluster.client(cluster.token("upkeep", "k8s"));
-        long endMs = new AccessClient(client).session().expiresAtMs();
-        Upkeep early = new Upkeep(new Cluster(() -> client), clock);
-        early.run();
-        await().atMost(LIMIT).until(() -> new AccessClient(client).session().expiresAtMs() > endMs);
-        nowNanos.addAndGet(Duration.ofDays(8).toNanos());
-        early.run();
-        assertThat(state.get()).as("it holds a volume").hasSize(1);
-
-        csi.call(withdrawal(volume, lost));
-        Upkeep upkeep = new Upkeep(new Cluster(() -> client), clock);
-        for (int days : List.of(0, 6)) {
-            nowNanos.addAndGet(Duration.ofDays(days).toNanos());
-            upkeep.run();
-            assertThat(state.get()).hasSize(1);
-        }
-        nowNanos.addAndGet(Duration.ofDays(1).toNanos());
-        upkeep.run();
-        assertThat(state.get()).isEmpty();
-
-        cluster.startGateway("lost", port);
-        csi.enrol(lost);
-        assertThat(state.get()).as("the node is back").hasSize(1);
+        lost.checkUpkeep();
     }
 }
