@@ -103,7 +103,7 @@ public final class MirachCli {
      * As much of the tree as these arguments need: to read the annotations of every command takes
      * longer than to run most of them.
      */
-    static CommandLine commandLineFor(
+    public static CommandLine commandLineFor(
             String[] args, CliContext context, List<CommandProvider> providers) {
         List<Object> all = commands(providers);
         List<Object> named =

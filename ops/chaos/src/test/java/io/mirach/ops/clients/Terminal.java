@@ -52,7 +52,7 @@ public record Terminal(Path home, Map<String, String> variables) {
     }
 
     private int execute(InputStream input, StringWriter out, StringWriter err, String... words) {
-        return MirachCli.commandLine(context(input), MirachCli.installed())
+        return MirachCli.commandLineFor(words, context(input), MirachCli.installed())
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(words);
