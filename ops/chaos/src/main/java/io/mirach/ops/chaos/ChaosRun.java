@@ -87,7 +87,8 @@ final class ChaosRun {
     }
 
     /**
-     * The same on a cluster that runs share in turn, and the caller closes. The first run starts it.
+     * The same on a cluster that runs share in turn, and the caller closes. The first run starts
+     * it.
      */
     ChaosReport runOn(Cluster shared) throws InterruptedException {
         judge(shared);
