@@ -47,16 +47,7 @@ class PackagesIT {
         String key = temp.resolve("release.key").toString();
         run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key);
         run("openssl", "pkey", "-in", key, "-pubout", "-out", publicKey());
-        run(
-                "env",
-                "JDK_JAVA_OPTIONS=" + QUICK_START,
-                "../package",
-                "--from",
-                HOME.toString(),
-                "--to",
-                MADE.toString(),
-                "--sign",
-                key);
+        run("../package", "--from", HOME.toString(), "--to", MADE.toString(), "--sign", key);
         for (Path file : filesBelow(MADE)) {
             if (file.toString().endsWith(".deb")) {
                 String name = run("dpkg-deb", "--field", file.toString(), "Package").strip();
