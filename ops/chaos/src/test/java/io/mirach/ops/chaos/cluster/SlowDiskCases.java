@@ -14,6 +14,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Slot;
 import io.mirach.model.Volume;
 import io.mirach.ops.clients.SharedCluster;
+import io.mirach.protocol.MirachException;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.Set;
@@ -53,12 +54,17 @@ public abstract class SlowDiskCases {
         try {
             await().atMost(Duration.ofSeconds(LIMIT_SECONDS))
                     .until(() -> cluster.awaitLeader(1) != leader);
-            assertThat(cluster.admin().status().reasons())
-                    .filteredOn(reason -> reason.code().equals("DISK_SLOW"))
-                    .extracting(StatusView.Reason::detail)
-                    .singleElement()
-                    .asString()
-                    .contains(leader.name());
+            // The meta group may have moved too, and its new leader must hear the node first.
+            await().atMost(Duration.ofSeconds(LIMIT_SECONDS))
+                    .ignoreExceptionsInstanceOf(MirachException.class)
+                    .untilAsserted(
+                            () ->
+                                    assertThat(cluster.admin().status().reasons())
+                                            .filteredOn(reason -> reason.code().equals("DISK_SLOW"))
+                                            .extracting(StatusView.Reason::detail)
+                                            .singleElement()
+                                            .asString()
+                                            .contains(leader.name()));
         } finally {
             leader.healDisk();
             enough.set(true);
