@@ -11,6 +11,11 @@
   <artifactId>mirach-storage-server</artifactId>
   <name>Mirach: storage node</name>
 
+  <properties>
+    <!-- SimulationIT keeps one core busy, and tests of clusters wait half of their time. -->
+    <mirach.it.forks>4</mirach.it.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mirach</groupId>
