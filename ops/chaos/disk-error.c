@@ -4,6 +4,7 @@
  *   some of r (read), w (write) and s (sync)   these calls fail with EIO on every file in the folder
  *   d and a number                             syncs there take so many milliseconds longer
  *   D and a number                             writes and syncs there take so many milliseconds longer
+ *   h                                          reads there hang
  * Or the line is "b DEVICE INODE OFFSET", a bad sector: reads of these 512 bytes of the file fail with EIO,
  * under whatever name. Each such read is noted in a file beside the order, with .hit behind its name.
  * Whoever writes the sector as a whole heals it.
@@ -17,6 +18,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/aio_abi.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -113,11 +115,25 @@ static int meets_folder(char *text, int fd, char operation) {
     return strchr(text, operation) != NULL;
 }
 
+static int hangs(int fd) {
+    char text[PATH_MAX + 8];
+    return order(text, sizeof text) && text[0] == 'h' && meets_folder(text, fd, 'h');
+}
+
+static void await_answer(int fd) {
+    while (hangs(fd)) {
+        nanosleep(&(struct timespec){0, 100000000}, NULL);
+    }
+}
+
 static int fails(int fd, char operation, off64_t at, size_t n) {
     int before = errno;
     char text[PATH_MAX + 8];
     int hit = 0;
     if (order(text, sizeof text)) {
+        if (text[0] == 'h' && operation == 'r') {
+            await_answer(fd);
+        }
         hit = text[0] == 'b' ? meets_bad_sector(text, fd, operation, at, n)
                              : meets_folder(text, fd, operation);
     }
@@ -187,6 +203,36 @@ static void fail_doomed(struct io_event *events, long count) {
     }
 }
 
+struct held_read {
+    long context;
+    struct iocb request;
+};
+
+static void *submit_late(void *argument) {
+    struct held_read *held = argument;
+    struct iocb *request = &held->request;
+    int fd = (int)request->aio_fildes;
+    await_answer(fd);
+    syscall(SYS_io_submit, held->context, 1L, &request);
+    close(fd);
+    free(held);
+    return NULL;
+}
+
+/* The kernel takes a read for a disk that hangs at once. Returns how many of a batch's first ones wait here. */
+static long hold(long context, struct iocb **requests, long count) {
+    long i = 0;
+    for (; i < count && requests[i]->aio_lio_opcode == IOCB_CMD_PREAD && hangs((int)requests[i]->aio_fildes); i++) {
+        struct held_read *held = malloc(sizeof *held);
+        pthread_t thread;
+        *held = (struct held_read){context, *requests[i]};
+        held->request.aio_fildes = dup((int)requests[i]->aio_fildes);
+        pthread_create(&thread, NULL, submit_late, held);
+        pthread_detach(thread);
+    }
+    return i;
+}
+
 long syscall(long number, ...) {
     static long (*real)(long, ...);
     if (real == NULL) {
@@ -200,6 +246,10 @@ long syscall(long number, ...) {
     }
     va_end(given);
     if (number == SYS_io_submit && a[1] > 0) {
+        long held = hold(a[0], (struct iocb **)a[2], a[1]);
+        if (held > 0) {
+            return held;
+        }
         a[1] = admit((struct iocb **)a[2], a[1]);
         if (a[1] == 0) {
             return -1;

@@ -4,6 +4,7 @@
 //
 // They fill the volumes guest-1 to guest-COUNT, print "filled", and wait for the file "go". Then they write, zero and
 // read at random until the file "stop" appears, and at last read everything. Any error or wrong byte gives exit code 1.
+// At the end they print each volume's longest wait, from the submission of a request to its reply.
 #include <err.h>
 #include <libnbd.h>
 #include <pthread.h>
@@ -21,6 +22,8 @@ struct request {
     enum kind kind;
     uint64_t first, blocks, *words;
     int64_t cookie;
+    struct guest *guest;
+    double sent_s;
 };
 
 struct guest {
@@ -31,7 +34,7 @@ struct guest {
     uint64_t *stamps; // For each block, what its bytes follow from. Each write has new ones; 0 stands for zeroes.
     struct request batch[MAX_DEPTH];
     int depth, sent;
-    time_t longest_s;
+    double longest_s;
 };
 
 static int pause_ms; // After each batch of random requests.
@@ -61,6 +64,21 @@ static void expand(uint64_t stamp, uint64_t *words) {
     for (int i = 0; i < WORDS; i++) words[i] = stamp * (i + 1);
 }
 
+static double now_s(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec + now.tv_nsec / 1e9;
+}
+
+// Replies come in any order. Returning 0 leaves the result to nbd_aio_command_completed.
+static int answered(void *argument, int *error) {
+    (void)error;
+    struct request *request = argument;
+    double wait_s = now_s() - request->sent_s;
+    if (wait_s > request->guest->longest_s) request->guest->longest_s = wait_s;
+    return 0;
+}
+
 // Skips a request that overlaps another of its batch, since the server may run them in any order.
 static void submit(struct guest *guest, enum kind kind, uint64_t first, uint64_t blocks) {
     for (struct request *other = guest->batch; other < guest->batch + guest->sent; other++) {
@@ -71,19 +89,19 @@ static void submit(struct guest *guest, enum kind kind, uint64_t first, uint64_t
         guest->stamps[first + i] = kind == WRITE ? draw(guest) : 0;
         expand(guest->stamps[first + i], words + i * WORDS);
     }
-    int64_t cookie = kind == READ    ? nbd_aio_pread(guest->nbd, words, length, offset, NBD_NULL_COMPLETION, 0)
-                     : kind == WRITE ? nbd_aio_pwrite(guest->nbd, words, length, offset, NBD_NULL_COMPLETION, 0)
-                                     : nbd_aio_zero(guest->nbd, length, offset, NBD_NULL_COMPLETION, 0);
-    guest->batch[guest->sent++] = (struct request){kind, first, blocks, words, checked(guest, cookie)};
+    struct request *request = &guest->batch[guest->sent++];
+    *request = (struct request){kind, first, blocks, words, 0, guest, now_s()};
+    nbd_completion_callback done = {.callback = answered, .user_data = request};
+    request->cookie = checked(guest, kind == READ    ? nbd_aio_pread(guest->nbd, words, length, offset, done, 0)
+                                     : kind == WRITE ? nbd_aio_pwrite(guest->nbd, words, length, offset, done, 0)
+                                                     : nbd_aio_zero(guest->nbd, length, offset, done, 0));
 }
 
 static void complete_batch(struct guest *guest) {
     for (struct request *request = guest->batch; request < guest->batch + guest->sent; request++) {
-        time_t begun = time(NULL);
         while (!checked(guest, nbd_aio_command_completed(guest->nbd, request->cookie))) {
             if (!checked(guest, nbd_poll(guest->nbd, 180000))) errx(1, "%s: no reply for 3 minutes", guest->volume);
         }
-        if (time(NULL) - begun > guest->longest_s) guest->longest_s = time(NULL) - begun;
         for (uint64_t i = 0; request->kind == READ && i < request->blocks; i++) {
             uint64_t expected[WORDS];
             expand(guest->stamps[request->first + i], expected);
@@ -145,13 +163,11 @@ int main(int argc, char **argv) {
     pthread_barrier_wait(&filled);
     puts("filled");
     fflush(stdout);
-    time_t longest_s = 0;
     for (struct guest *guest = guests; guest < guests + count; guest++) {
         pthread_join(guest->thread, NULL);
-        if (guest->longest_s > longest_s) longest_s = guest->longest_s;
+        printf("waited %s %.1f\n", guest->volume, guest->longest_s);
     }
-    printf("%llu MiB written, %llu zeroed, %llu read and verified; the longest wait for a reply was %jd s\n",
-           done_blocks[WRITE] / MIB_BLOCKS, done_blocks[ZERO] / MIB_BLOCKS, done_blocks[READ] / MIB_BLOCKS,
-           (intmax_t)longest_s);
+    printf("%llu MiB written, %llu zeroed, %llu read and verified\n",
+           done_blocks[WRITE] / MIB_BLOCKS, done_blocks[ZERO] / MIB_BLOCKS, done_blocks[READ] / MIB_BLOCKS);
     return 0;
 }

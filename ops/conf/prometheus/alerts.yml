@@ -44,6 +44,13 @@ groups:
           summary: '{{ $labels.instance }} does not answer'
           remedy: 'mirach advise'
 
+      - alert: MirachProbation
+        expr: max by (job, node, cause) (mirach_disks_on_probation) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.node }} serves badly, and leads nothing: {{ $labels.cause }}'
+          remedy: 'mirach status'
+
       - alert: MirachGroupWithoutLeader
         expr: sum by (job, group) (mirach_replica_leads) == 0
         # Nodes are scraped at different times, so a hand-over can look like no leader.

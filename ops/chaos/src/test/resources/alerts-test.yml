@@ -250,3 +250,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: mirach}
             exp_annotations: {summary: 'A volume can be written at two sites', remedy: 'stop its guests at one site; see docs/standby.md'}
+
+  - interval: 1m
+    input_series:
+      - {series: 'mirach_disks_on_probation{job="mirach",instance="a",node="n2",cause="CUT_OFF"}', values: _x10 1x5}
+    alert_rule_test:
+      - {alertname: MirachProbation, eval_time: 9m}
+      - alertname: MirachProbation
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mirach, node: n2, cause: CUT_OFF}
+            exp_annotations: {summary: 'n2 serves badly, and leads nothing: CUT_OFF', remedy: 'mirach status'}

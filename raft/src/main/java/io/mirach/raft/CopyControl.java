@@ -28,6 +28,10 @@ public interface CopyControl {
      */
     void unmix() throws IOException;
 
-    /** On the leader: bounds what is appended during the next few seconds. Never blocks. */
-    void slowWrites(long bytesPerSecond);
+    /**
+     * On the leader: bounds what is appended during the next few seconds. Never blocks.
+     *
+     * @return false if it does not, since a client {@link ReplicatedLog#hurry has waited too long}
+     */
+    boolean slowWrites(long bytesPerSecond);
 }

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /**
  * All Raft groups of one data dir: one server, whose peer id is the dir's UUID. Groups found on
@@ -162,6 +163,22 @@ public interface RaftHost extends AutoCloseable {
      * the longest election timeout before it asks for votes. Not stored. Never blocks.
      */
     void standLast(UUID groupId, boolean last);
+
+    /**
+     * Sends a peer a message of this host's user, on a connection that carries no entries. Never
+     * blocks.
+     *
+     * @return the answer; empty from a peer of an older release. Fails without an answer, after a
+     *     few seconds of silence at the latest
+     */
+    CompletableFuture<Optional<byte[]>> exchange(UUID peer, byte[] message);
+
+    /**
+     * Sets what answers {@link #exchange}; until then it fails.
+     *
+     * @param answer runs on an event loop, and must not block
+     */
+    void answerExchanges(UnaryOperator<byte[]> answer);
 
     /** For how long the oldest fsync under way has lasted; zero if there is none. Never blocks. */
     Duration pendingSyncTime();

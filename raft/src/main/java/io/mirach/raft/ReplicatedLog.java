@@ -113,4 +113,10 @@ public interface ReplicatedLog<R> {
      * A rate of 0 ends that. Never blocks.
      */
     void throttle(long bytesPerSecond);
+
+    /**
+     * On the leader: a client has waited too long. If a {@link CopyControl#slowWrites copy} slows
+     * the group, that ends for a while. Never blocks.
+     */
+    default void hurry() {}
 }

@@ -14,10 +14,16 @@ import io.mirach.server.cluster.observation.NodeHeartbeat.DirUsage;
 import io.mirach.server.cluster.observation.NodeHeartbeat.ReplicaReport;
 import io.mirach.server.metadata.VolumeCommand.CloneVolume;
 import io.mirach.server.metadata.VolumeCommand.CreateVolume;
+import io.mirach.server.probation.Cause;
+import io.mirach.server.probation.Finding;
+import io.mirach.server.probation.ProbationReport;
+import io.mirach.server.probation.Ranks;
 import io.mirach.server.store.space.Room;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 
 /** Records with defaults for the fields that most tests do not care about. */
@@ -110,5 +116,17 @@ public final class TestRecords {
                 room,
                 syncMs,
                 OptionalLong.empty());
+    }
+
+    /** Ranks in which these disks are slow. */
+    public static Ranks slow(Set<UUID> dataDirs) {
+        return Ranks.of(
+                dataDirs.stream().map(dir -> Finding.of(dir, Cause.SLOW_DISK, "", 1)).toList());
+    }
+
+    public static NodeHeartbeat reporting(NodeHeartbeat heartbeat, ProbationReport report) {
+        return heartbeat.with(
+                new NodeHeartbeat.Run(
+                        1, List.of(), false, List.of(), OptionalInt.empty(), Optional.of(report)));
     }
 }

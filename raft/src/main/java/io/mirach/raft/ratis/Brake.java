@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis;
 
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -9,10 +10,13 @@ import java.util.concurrent.TimeUnit;
 final class Brake {
     static final long LASTS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    private static final long RESTS_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private final long maxPauseNanos;
     private long bytesPerSecond; // 0 while it is released.
     private long untilNanos;
     private long nextNanos;
+    private OptionalLong letGoNanos = OptionalLong.empty();
 
     /**
      * @param maxPauseNanos between two entries, however large they are
@@ -21,13 +25,25 @@ final class Brake {
         this.maxPauseNanos = maxPauseNanos;
     }
 
-    /** A rate of 0 releases it. */
-    void pull(long rate, long nowNanos) {
+    /** A rate of 0 releases it. Returns false while it rests after {@link #letGo}. */
+    boolean pull(long rate, long nowNanos) {
+        if (letGoNanos.isPresent() && nowNanos - letGoNanos.getAsLong() < RESTS_NANOS) {
+            return false;
+        }
         if (!isPulled()) {
             nextNanos = nowNanos;
         }
         bytesPerSecond = rate;
         untilNanos = nowNanos + LASTS_NANOS;
+        return true;
+    }
+
+    /** If it is pulled, it is released, and cannot be pulled for a minute. */
+    void letGo(long nowNanos) {
+        if (isPulled()) {
+            bytesPerSecond = 0;
+            letGoNanos = OptionalLong.of(nowNanos);
+        }
     }
 
     boolean isPulled() {

@@ -59,8 +59,8 @@ record MixedReplica(RatisGroup<?> group, VoteGuard guard) implements CopyControl
     }
 
     @Override
-    public void slowWrites(long bytesPerSecond) {
-        group.proposer().slow(bytesPerSecond);
+    public boolean slowWrites(long bytesPerSecond) {
+        return group.proposer().slow(bytesPerSecond);
     }
 
     private interface Step {

@@ -326,9 +326,16 @@ final class Proposer<R> {
     }
 
     /** See {@link io.mirach.raft.CopyControl#slowWrites}. */
-    void slow(long bytesPerSecond) {
+    boolean slow(long bytesPerSecond) {
         synchronized (lock) {
-            forCopies.pull(bytesPerSecond, worker.nanoTime());
+            return forCopies.pull(bytesPerSecond, worker.nanoTime());
+        }
+    }
+
+    /** See {@link io.mirach.raft.ReplicatedLog#hurry}. */
+    void hurry() {
+        synchronized (lock) {
+            forCopies.letGo(worker.nanoTime());
         }
     }
 

@@ -157,6 +157,11 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
         proposer.throttle(bytesPerSecond);
     }
 
+    @Override
+    public void hurry() {
+        proposer.hurry();
+    }
+
     void shortenLog() {
         checkpoints.shortenLog();
     }

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServer;
@@ -320,6 +321,16 @@ public final class RatisHost implements RaftHost {
     @Override
     public void standLast(UUID groupId, boolean last) {
         groups.find(groupId).ifPresent(group -> group.votingRight().standLast(last));
+    }
+
+    @Override
+    public CompletableFuture<Optional<byte[]>> exchange(UUID peer, byte[] message) {
+        return PeerTransportFactory.exchanges(server).ask(peer, message);
+    }
+
+    @Override
+    public void answerExchanges(UnaryOperator<byte[]> answer) {
+        PeerTransportFactory.exchanges(server).answerBy(answer);
     }
 
     @Override

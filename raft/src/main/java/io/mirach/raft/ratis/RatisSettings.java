@@ -119,6 +119,7 @@ final class RatisSettings {
                 new InetSocketAddress(address.host(), address.port()),
                 Math.toIntExact(message),
                 config.electionTimeoutMax().toMillis(),
+                config.electionTimeoutMin().toMillis(),
                 guard,
                 histories,
                 config.connections(),

@@ -423,7 +423,7 @@ final class ClusterClient implements MirachClient {
                                 plainClients == 0
                                         ? OptionalInt.empty()
                                         : OptionalInt.of(plainClients),
-                                routing.stalls(),
+                                routing.stalls(gateway.name()),
                                 place.map(at -> new GatewayRun(at, serving.get(), paths.get()))),
                         REGISTER_TIMEOUT,
                         REGISTER_TIMEOUT)

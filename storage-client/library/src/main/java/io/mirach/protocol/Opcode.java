@@ -7,6 +7,7 @@ import java.util.Optional;
 public enum Opcode {
     /** First on every connection; body {@link io.mirach.protocol.cluster.Hello}. */
     HELLO(1, Permission.LOCATE),
+    /** The answer is as long, up to 10,000 bytes; that of older releases is empty. */
     PING(2, Permission.LOCATE),
 
     WRITE(16, Permission.USE_BLOCKS),
@@ -14,6 +15,8 @@ public enum Opcode {
     READ(18, Permission.USE_BLOCKS),
     BLOCK_STATUS(19, Permission.USE_BLOCKS),
 
+    /** Whether the receiver leads a placement group. Body: its u32 id. Reply: the data dir. */
+    LEADS(20, Permission.USE_BLOCKS),
     /** Long poll for a newer cluster map. */
     GET_MAP(32, Permission.USE_BLOCKS),
     REGISTER_GATEWAY(33, Permission.OFFER),
@@ -35,6 +38,12 @@ public enum Opcode {
     /** A gateway passes on a host's reservation command. */
     RESERVE(42, Permission.OFFER),
 
+    /**
+     * A gateway names the nodes that it cannot reach. Any node passes that on to the meta leader.
+     */
+    COMPLAIN(43, Permission.OFFER),
+    /** A complaint that is passed on. */
+    COMPLAINT(44, Permission.REPLICATE),
     /** A node's heartbeat to the meta leader. */
     HEARTBEAT(48, Permission.REPLICATE),
     /** A change of the cluster map, passed on to the meta leader. */
@@ -91,7 +100,9 @@ public enum Opcode {
     /** What the receiver has served since it was last asked. */
     REPORT_LOAD(100, Permission.REPLICATE),
     /** The samples of the last hour that the sender lacks; to a member of the meta group. */
-    READ_HISTORY(101, Permission.REPLICATE);
+    READ_HISTORY(101, Permission.REPLICATE),
+    /** Times the client network, and carries the sender's verdicts on the receiver. */
+    PROBE(110, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

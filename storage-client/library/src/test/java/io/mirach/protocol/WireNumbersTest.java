@@ -47,8 +47,8 @@ class WireNumbersTest {
                         .collect(Collectors.joining(" "));
         assertThat(numbers)
                 .isEqualTo(
-                        "HELLO=1 PING=2 WRITE=16 ZERO=17 READ=18 BLOCK_STATUS=19 GET_MAP=32"
-                                + " REGISTER_GATEWAY=33 ATTACH=34 DETACH=35 RENEW_ATTACHMENTS=36 GET_HEADS=37 GET_TRUST=38 CERTIFY=39 TAKE_OVER=40 GET_HOST_SECRETS=41 RESERVE=42 HEARTBEAT=48"
+                        "HELLO=1 PING=2 WRITE=16 ZERO=17 READ=18 BLOCK_STATUS=19 LEADS=20 GET_MAP=32"
+                                + " REGISTER_GATEWAY=33 ATTACH=34 DETACH=35 RENEW_ATTACHMENTS=36 GET_HEADS=37 GET_TRUST=38 CERTIFY=39 TAKE_OVER=40 GET_HOST_SECRETS=41 RESERVE=42 COMPLAIN=43 COMPLAINT=44 HEARTBEAT=48"
                                 + " META_CHANGE=49 CREATE_REPLICA=50 REMOVE_REPLICA=51"
                                 + " GROUP_ORDER=52 TRANSFER_LEADERSHIP=53 LEASE_CLAIMS=54"
                                 + " STORED_BYTES=55 BACKFILL_OPEN=56 BACKFILL_READ=57"
@@ -57,7 +57,7 @@ class WireNumbersTest {
                                 + " READ_CLOCK=68"
                                 + " DISCARD_OUTVOTED=72 BACKFILL_ROUND=81 BACKFILL_NEED=82"
                                 + " META_FOLLOWED=90 META_REMAINS=91 LIST_VOLUMES=92"
-                                + " REPORT_LOAD=100 READ_HISTORY=101");
+                                + " REPORT_LOAD=100 READ_HISTORY=101 PROBE=110");
     }
 
     @Test

@@ -60,7 +60,7 @@ public final class DfCommand extends ReadCommand<DfView> {
                     size(row.usable(), UsableSpace::freeBytes),
                     percentFull(row.usable(), row.capacityBytes(), row.availableBytes()),
                     switch (row.fill()) {
-                        case OK -> "ok";
+                        case OK -> isDown(row) ? "DOWN" : "ok";
                         case NEAR_FULL -> "NEAR FULL";
                         case FULL -> "FULL: writes stopped";
                     });
@@ -98,6 +98,10 @@ public final class DfCommand extends ReadCommand<DfView> {
         }
     }
 
+    private static boolean isDown(DfView.Row row) {
+        return row.usable().equals(Optional.of(UsableSpace.NONE));
+    }
+
     private static String size(Optional<UsableSpace> usable, Function<UsableSpace, Long> bytes) {
         return usable.map(bytes).map(ByteSize::format).orElse("");
     }
@@ -106,7 +110,7 @@ public final class DfCommand extends ReadCommand<DfView> {
             Optional<UsableSpace> usable, long capacityBytes, long availableBytes) {
         if (usable.isPresent()) {
             long total = usable.get().totalBytes();
-            return (total == 0 ? 100 : Math.round(100.0 * usable.get().liveBytes() / total)) + "%";
+            return total == 0 ? "" : Math.round(100.0 * usable.get().liveBytes() / total) + "%";
         }
         // The meta leader runs an earlier release.
         return capacityBytes == 0

@@ -18,12 +18,14 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.AttachRequest;
+import io.mirach.protocol.cluster.Complaint;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapUpdate;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
+import io.mirach.protocol.cluster.Stalls;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.HeartbeatReply;
 import io.mirach.server.cluster.observation.NewsOfNodes;
@@ -123,6 +125,7 @@ public final class ClusterService {
                 WaitingReply.ofJson(
                         AttachRequest.class,
                         (caller, request, reply) -> attach(caller, request, refusals, reply)));
+        handlers.putAll(new Complaints(map, meta, observations).handlers(refusals));
         handlers.putAll(new Takeovers(map, meta, resumptions, upgrade, clock).handlers(refusals));
         handlers.put(
                 Opcode.DETACH,
@@ -390,6 +393,13 @@ public final class ClusterService {
             return CompletableFuture.completedFuture(null);
         }
         observations.heardGateway(request);
+        observations
+                .ranks()
+                .heard(
+                        new Complaint(
+                                gateway.name(),
+                                request.stalls().map(Stalls::unreachable).orElse(List.of())),
+                        map.image());
         if (gateway.equals(map.image().gateways().get(gateway.name()))) {
             return CompletableFuture.completedFuture(null);
         }
@@ -424,7 +434,9 @@ public final class ClusterService {
                                         map.image().version(),
                                         news.lastSeenMs(node, image.nodes().keySet()),
                                         OptionalInt.of(meta.state().level().required()),
-                                        stamp));
+                                        stamp,
+                                        Optional.of(
+                                                observations.ranks().against(heartbeat.node()))));
     }
 
     /**

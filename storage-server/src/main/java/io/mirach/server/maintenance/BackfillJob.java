@@ -134,7 +134,11 @@ final class BackfillJob {
                         done + leftBytes / Block.BYTES,
                         copying ? pace.bytesPerSecond() : 0,
                         Optional.of(isMixed()),
-                        copying ? Optional.empty() : problem));
+                        copying ? outrun() : problem));
+    }
+
+    private Optional<String> outrun() {
+        return need.unbraked().map(any -> "its group writes faster than it is copied");
     }
 
     // ---- On the dir's thread ----

@@ -9,6 +9,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.zip.CRC32C;
@@ -80,9 +81,11 @@ final class BackfillMessages {
      * @param copies the other voters that take its writes
      * @param urgent whether it has no majority without the replica
      * @param syncMs of the leader's disk
+     * @param unbraked whether the leader refuses to slow the group's writes; empty from older
+     *     releases
      */
-    record Need(int copies, boolean urgent, long syncMs) {
-        static final Need UNKNOWN = new Need(Integer.MAX_VALUE, false, 0);
+    record Need(int copies, boolean urgent, long syncMs, Optional<Boolean> unbraked) {
+        static final Need UNKNOWN = new Need(Integer.MAX_VALUE, false, 0, Optional.empty());
         private static final long IN_CONTACT_MS = 3_000;
 
         static Need of(ReplicaStatus leader, UUID replica, long syncMs) {
@@ -98,7 +101,14 @@ final class BackfillMessages {
                 }
             }
             return new Need(
-                    copies, voters.contains(replica) && 2 * copies <= voters.size(), syncMs);
+                    copies,
+                    voters.contains(replica) && 2 * copies <= voters.size(),
+                    syncMs,
+                    Optional.empty());
+        }
+
+        Need withoutBrake() {
+            return new Need(copies, urgent, syncMs, Optional.of(true));
         }
 
         /** The lowest goes first. */

@@ -91,13 +91,17 @@ final class BackfillSource {
         return later(
                 () -> {
                     ReplicaStatus status = led(ask.raftGroupId()).status();
-                    if (ask.writeBytesPerSecond() > 0) {
-                        dir.host()
-                                .copyControl(ask.raftGroupId())
-                                .ifPresent(raft -> raft.slowWrites(ask.writeBytesPerSecond()));
-                    }
-                    long syncMs = dir.diskTime().toMillis();
-                    return JsonBody.encode(Need.of(status, ask.replica(), syncMs), allocator);
+                    Need need = Need.of(status, ask.replica(), dir.diskTime().toMillis());
+                    boolean refused =
+                            ask.writeBytesPerSecond() > 0
+                                    && dir.host()
+                                            .copyControl(ask.raftGroupId())
+                                            .filter(
+                                                    raft ->
+                                                            !raft.slowWrites(
+                                                                    ask.writeBytesPerSecond()))
+                                            .isPresent();
+                    return JsonBody.encode(refused ? need.withoutBrake() : need, allocator);
                 });
     }
 

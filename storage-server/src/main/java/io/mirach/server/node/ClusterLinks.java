@@ -20,6 +20,7 @@ import java.util.function.Supplier;
  *
  * @param metaGroupId the one that this node follows until it starts again
  * @param leaseConnections for read leases alone
+ * @param probeConnections for probes alone
  */
 record ClusterLinks(
         UUID clusterId,
@@ -28,6 +29,7 @@ record ClusterLinks(
         NodeAddresses addresses,
         NodeConnections connections,
         NodeConnections leaseConnections,
+        NodeConnections probeConnections,
         ClusterRouting routing,
         NodeSecurity security)
         implements AutoCloseable {
@@ -63,6 +65,7 @@ record ClusterLinks(
                 addresses,
                 connections,
                 connect.get(),
+                connect.get(),
                 routing,
                 security);
     }
@@ -86,6 +89,7 @@ record ClusterLinks(
     void lookUpAhead() {
         connections.lookUpAhead(addresses.image());
         leaseConnections.lookUpAhead(addresses.image());
+        probeConnections.lookUpAhead(addresses.image());
     }
 
     Optional<String> addressOfDataDir(UUID dataDir) {
@@ -96,5 +100,6 @@ record ClusterLinks(
     public void close() {
         connections.close();
         leaseConnections.close();
+        probeConnections.close();
     }
 }

@@ -35,6 +35,7 @@ import io.mirach.server.node.dir.MapCache;
 import io.mirach.server.node.dir.NewDirs;
 import io.mirach.server.node.dir.NodeIdentity;
 import io.mirach.server.node.forming.NodeSecurity;
+import io.mirach.server.probation.Probation;
 import io.mirach.server.recovery.GenerationWatch;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.server.telemetry.NodeMetrics;
@@ -78,6 +79,7 @@ public final class ClusterMember implements AutoCloseable {
     private final ReplicaServices replicas;
     private final HostedGroups hosted;
     private final NewDirs newDirs;
+    private final Probation probation;
     private final Heartbeats heartbeats;
     private final NodeRecovery recovery;
     private final ClusterAdmin admin;
@@ -135,8 +137,24 @@ public final class ClusterMember implements AutoCloseable {
                         opened);
         this.hosted = replicas.groups().orElseThrow();
         this.newDirs = new NewDirs(config, identity, keeper::hasFailed);
+        this.probation =
+                new Probation(
+                        new Probation.Node(
+                                config.name(),
+                                hosted::probedDirs,
+                                links.addresses()::image,
+                                hosted::awaitsMap),
+                        links.probeConnections()::request,
+                        threads.probes);
         this.heartbeats =
-                new Heartbeats(identity, hosted, keeper, replicas.backfills(), meta, map::topology);
+                new Heartbeats(
+                        identity,
+                        hosted,
+                        keeper,
+                        replicas.backfills(),
+                        meta,
+                        map::topology,
+                        probation);
         this.recovery = new NodeRecovery(identity, links, hosted, meta, watch, threads.node);
         this.admin = metaServices.admin(heartbeats::lastAnswer);
         this.rollCall =
@@ -170,6 +188,7 @@ public final class ClusterMember implements AutoCloseable {
                                 replicas.backfills().progress()));
         metrics.showCleaning(hosted::storesByPath);
         metrics.showHealth(admin::health);
+        metrics.showProbation(metaServices::ranks, map::topology);
         metrics.showCapacity(admin::df);
         metrics.showBackups(admin::backupAges);
         followAddresses(config);
@@ -200,6 +219,7 @@ public final class ClusterMember implements AutoCloseable {
     }
 
     private void startBackgroundWork() {
+        probation.start();
         heartbeats.start(threads.node);
         securityServices.start(threads.keys);
         recovery.start(heartbeats::isUnanswered);
@@ -242,6 +262,7 @@ public final class ClusterMember implements AutoCloseable {
         handlers.putAll(recovery.handlers());
         handlers.putAll(metaServices.recorder().handlers(metrics::takeLoad));
         handlers.putAll(replicas.leaseHandlers());
+        handlers.putAll(probation.handlers());
         return handlers;
     }
 
@@ -362,7 +383,7 @@ public final class ClusterMember implements AutoCloseable {
     /** So that the groups pause for a moment, and not until an election. */
     private void handOver() {
         try {
-            Scheduler.get(hosted.handOver(), HAND_OVER_SECONDS, TimeUnit.SECONDS);
+            Scheduler.get(probation.leave(), HAND_OVER_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {

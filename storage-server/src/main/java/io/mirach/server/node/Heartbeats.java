@@ -17,6 +17,7 @@ import io.mirach.server.node.config.NodeCapacity;
 import io.mirach.server.node.dir.DirKeeper;
 import io.mirach.server.node.dir.HostedGroups;
 import io.mirach.server.node.dir.NodeIdentity;
+import io.mirach.server.probation.Probation;
 import io.mirach.server.telemetry.ClusterWatch;
 import java.time.Duration;
 import java.util.Optional;
@@ -50,6 +51,7 @@ final class Heartbeats {
     private final Backfills backfills;
     private final MetaGroup meta;
     private final Supplier<ClusterImage> map;
+    private final Probation probation;
     private final ClusterWatch watch = new ClusterWatch(Scheduler::nanoTime);
     private final ReportedReplicas reported = new ReportedReplicas(Scheduler.random().nextLong());
     private final long run = Scheduler.random().nextLong();
@@ -63,7 +65,9 @@ final class Heartbeats {
             DirKeeper dirs,
             Backfills backfills,
             MetaGroup meta,
-            Supplier<ClusterImage> map) {
+            Supplier<ClusterImage> map,
+            Probation probation) {
+        this.probation = probation;
         this.identity = identity;
         this.groups = groups;
         this.dirs = dirs;
@@ -188,7 +192,8 @@ final class Heartbeats {
                                         groups.outvoted(),
                                         groups.awaitsMap(),
                                         dirs.reports(),
-                                        OptionalInt.of(NodeCapacity.maxReplicas())));
+                                        OptionalInt.of(NodeCapacity.maxReplicas()),
+                                        Optional.of(probation.report())));
 
         watch.replicas(whole.replicas(), map.get());
         return whole;
@@ -213,6 +218,7 @@ final class Heartbeats {
                             lastAnswer = Optional.of(new Answer(reply, Scheduler.nanoTime()));
                             watch.answered(reply, map.get());
                             groups.confirmed(reply.mapVersion());
+                            probation.heardLeader(reply.leader(), reply.findings());
                             return reply;
                         });
     }

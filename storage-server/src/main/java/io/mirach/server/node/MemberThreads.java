@@ -20,6 +20,7 @@ final class MemberThreads implements AutoCloseable {
     final ScheduledExecutorService keys = thread("mirach-keys");
     final ScheduledExecutorService history = thread("mirach-history");
     final ScheduledExecutorService events = thread("mirach-events");
+    final ScheduledExecutorService probes = thread("mirach-probes");
     final ExecutorService forwarding =
             Scheduler.workers(
                     2,
@@ -34,7 +35,7 @@ final class MemberThreads implements AutoCloseable {
     /** Interrupts them and does not wait. */
     void stop() {
         for (ExecutorService thread :
-                List.of(reconcile, node, map, count, keys, history, events, forwarding)) {
+                List.of(reconcile, node, map, count, keys, history, events, probes, forwarding)) {
             thread.shutdownNow();
         }
     }

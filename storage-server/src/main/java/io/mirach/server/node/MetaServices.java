@@ -27,6 +27,7 @@ import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.placement.Step;
+import io.mirach.server.probation.Ranks;
 import io.mirach.server.reconcile.GroupSteps;
 import io.mirach.server.reconcile.Reconciler;
 import io.mirach.server.reconcile.VolumeSteps;
@@ -164,6 +165,11 @@ final class MetaServices implements MetadataStateMachine.Listener {
         MetaState state = meta.state();
         stocktaking.tend(state, observations);
         return leadership.plan(links.map().image(), state.recovery());
+    }
+
+    /** Empty unless this node leads. */
+    Optional<Ranks> ranks() {
+        return meta.leads() ? Optional.of(observations.ranks().ranks()) : Optional.empty();
     }
 
     Recorder recorder() {

@@ -4,6 +4,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proofs;
+import io.mirach.server.probation.Ranks;
 import io.mirach.server.store.space.FreeSpace;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +22,7 @@ import java.util.UUID;
  * @param arrived those that are to join, and are heard with the data dirs that they were given
  * @param held what the nodes that are heard say they hold
  * @param rooms by data dir, of the nodes that are heard
- * @param slow the data dirs that should not lead: their disks are much slower than the others', or
- *     a gateway cannot reach them, or their node serves nothing yet
+ * @param ranks which data dirs should not lead
  * @param nowMs wall clock
  */
 public record ClusterSight(
@@ -33,7 +33,7 @@ public record ClusterSight(
         Set<String> arrived,
         List<Held> held,
         Map<UUID, Room> rooms,
-        Set<UUID> slow,
+        Ranks ranks,
         DiskSight disks,
         long nowMs) {
     public ClusterSight {
@@ -43,7 +43,6 @@ public record ClusterSight(
         arrived = Set.copyOf(arrived);
         held = List.copyOf(held);
         rooms = Map.copyOf(rooms);
-        slow = Set.copyOf(slow);
     }
 
     /** A replica in a data dir. */

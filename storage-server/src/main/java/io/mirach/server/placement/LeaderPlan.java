@@ -5,14 +5,15 @@ import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
+import io.mirach.server.probation.Rank;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Who should lead: the preferred leader, unless its node is to be left alone, its disk is slow, or
- * it is unproven. One change at a time: each stops its group for a moment. Pure.
+ * Who should lead: the preferred leader, unless its node is to be left alone, another replica has a
+ * better rank, or it is unproven. One change at a time: each stops its group for a moment. Pure.
  */
 final class LeaderPlan {
     // A leader on a node that is to be left alone need not rest first; but a hand-over takes a
@@ -38,6 +39,9 @@ final class LeaderPlan {
 
     private Optional<Step> move(GroupInSight group, LeaderView view) {
         boolean leaderStays = mayLead(group, view, view.leader());
+        if (leaderStays && rank(group, view.leader()) != Rank.SOUND) {
+            return Optional.empty();
+        }
         Optional<UUID> preferred =
                 preferredLeader(group)
                         .filter(dir -> mayLead(group, view, dir))
@@ -98,13 +102,26 @@ final class LeaderPlan {
                 .map(PlacementGroup::preferredLeader);
     }
 
+    /** Whether it is able, and no other able replica has a better rank. */
     private boolean mayLead(GroupInSight group, LeaderView view, UUID dir) {
+        Rank rank = rank(group, dir);
+        return isAble(group, view, dir)
+                && (rank == Rank.SOUND
+                        || view.members().voters().stream()
+                                .filter(other -> rank(group, other).isBetterThan(rank))
+                                .noneMatch(other -> isAble(group, view, other)));
+    }
+
+    private Rank rank(GroupInSight group, UUID dir) {
+        return sight.ranks().of(dir, group.group().placementGroup());
+    }
+
+    private boolean isAble(GroupInSight group, LeaderView view, UUID dir) {
         boolean leaves =
                 group.replicaSet().move().filter(m -> m.from().dataDir().equals(dir)).isPresent();
         return !leaves
                 && isListed(group, dir)
                 && !group.proofs().unproven(dir)
-                && !sight.slow().contains(dir)
                 && view.members().voters().contains(dir)
                 && view.isCurrent(dir)
                 && image.nodeOfDataDir(dir).filter(this::takesLeaders).isPresent();

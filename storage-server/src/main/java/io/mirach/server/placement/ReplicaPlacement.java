@@ -13,6 +13,7 @@ import io.mirach.model.VolumeTable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.placement.Load.Dir;
+import io.mirach.server.probation.Ranks;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -88,7 +89,7 @@ public final class ReplicaPlacement {
                         Set.of(),
                         List.of(),
                         rooms,
-                        Set.of(),
+                        Ranks.ALL_SOUND,
                         new DiskSight(
                                 Set.of(),
                                 Set.of(),

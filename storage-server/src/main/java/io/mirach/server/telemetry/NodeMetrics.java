@@ -6,6 +6,7 @@ import io.mirach.admin.UsableSpace;
 import io.mirach.metrics.ChangingGauges;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.StorageNode;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.RaftMemory;
@@ -13,6 +14,9 @@ import io.mirach.server.chunk.service.VolumeTimes;
 import io.mirach.server.cluster.VolumeHeads;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.history.LoadReport;
+import io.mirach.server.probation.Cause;
+import io.mirach.server.probation.Finding;
+import io.mirach.server.probation.Ranks;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.space.Garbage;
 import io.netty.util.internal.PlatformDependent;
@@ -160,6 +164,38 @@ public final class NodeMetrics implements AutoCloseable {
                                         code,
                                         "severity",
                                         reasons.get(0).severity().name()));
+    }
+
+    /** As {@link #showHealth}, for the data dirs on probation. */
+    public void showProbation(Supplier<Optional<Ranks>> source, Supplier<ClusterImage> image) {
+        ChangingGauges gauges = metrics.changingGauges();
+        metrics.changing(
+                () -> {
+                    ChangingGauges.Look look = gauges.look();
+                    source.get().ifPresent(ranks -> showSuspects(ranks, image.get(), look));
+                    look.show();
+                });
+    }
+
+    private static void showSuspects(Ranks ranks, ClusterImage image, ChangingGauges.Look look) {
+        for (StorageNode node : image.nodes().values()) {
+            for (Cause cause : Cause.values()) {
+                if (cause.warns()) {
+                    long disks =
+                            node.dataDirs().stream()
+                                    .filter(dir -> ranks.find(dir.id(), cause).isPresent())
+                                    .count();
+                    look.add(
+                            "mirach_disks_on_probation",
+                            "Disks of a node that lead nothing, since they serve badly.",
+                            (double) disks,
+                            "node",
+                            node.name(),
+                            "cause",
+                            cause.name());
+                }
+            }
+        }
     }
 
     /**

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
  * not counted: their requests keep the cluster together. Thread-safe.
  */
 final class CallerLimits {
-    // Never compressed.
+    // Never compressed, or with a limit of their own.
     private static final Set<Opcode> BINARY =
             EnumSet.of(
                     Opcode.WRITE,
@@ -26,6 +26,8 @@ final class CallerLimits {
                     Opcode.READ,
                     Opcode.BLOCK_STATUS,
                     Opcode.PEEK,
+                    Opcode.LEADS,
+                    Opcode.PROBE,
                     Opcode.LEASE_CLAIMS,
                     Opcode.LEASES_GIVEN_UP);
     // Enough to renew 50,000 attachments.

@@ -43,6 +43,9 @@ import org.slf4j.event.Level;
  */
 final class ServerConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
+    // More than a jumbo frame.
+    private static final ByteBuf PADDING =
+            Unpooled.unreleasableBuffer(Unpooled.wrappedBuffer(new byte[10_000]).asReadOnly());
     private static final int MAX_HELLO_BYTES = 4096;
 
     /** An answer on its way out; {@code chargedBytes} were charged when its request was read. */
@@ -143,8 +146,9 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         if (frame.opcode() == Opcode.PING.number()) {
+            int padding = Math.min(frame.body().readableBytes(), PADDING.capacity());
             frame.body().release();
-            reply(frame, charge, Unpooled.EMPTY_BUFFER);
+            reply(frame, charge, PADDING.slice(0, padding));
             return;
         }
         if (RequestCost.isData(frame.opcode()) && !memory.admits(charge)) {

@@ -167,7 +167,9 @@ class BackfillsTest {
         }
 
         @Override
-        public void slowWrites(long bytesPerSecond) {}
+        public boolean slowWrites(long bytesPerSecond) {
+            return true;
+        }
 
         Stream<NodeHeartbeat.Backfill> progress() {
             return backfills.progress().stream().filter(each -> each.dataDir().equals(id));

@@ -20,6 +20,7 @@ import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
 import io.mirach.server.placement.LeaderView;
+import io.mirach.server.probation.Ranks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,7 +119,7 @@ class MissedDeletionsTest {
                         Set.of(),
                         List.of(),
                         Map.of(),
-                        Set.of(),
+                        Ranks.ALL_SOUND,
                         DiskSight.NONE,
                         0));
     }

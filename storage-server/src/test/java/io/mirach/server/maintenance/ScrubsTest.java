@@ -21,6 +21,7 @@ import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
 import io.mirach.server.placement.LeaderView;
+import io.mirach.server.probation.Ranks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,7 +111,7 @@ class ScrubsTest {
                         Set.of(),
                         List.of(),
                         Map.of(),
-                        Set.of(),
+                        Ranks.ALL_SOUND,
                         DiskSight.NONE,
                         nowMs));
     }

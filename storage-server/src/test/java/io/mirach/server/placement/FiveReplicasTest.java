@@ -11,6 +11,7 @@ import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.LayoutCommand;
+import io.mirach.server.probation.Ranks;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -92,7 +93,7 @@ class FiveReplicasTest {
                         Set.of(),
                         List.of(),
                         rooms,
-                        Set.of(),
+                        Ranks.ALL_SOUND,
                         was.disks(),
                         0));
     }

@@ -12,6 +12,7 @@ import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Spends the snapshot budget of node-1, which has memory for a single replica. */
@@ -31,7 +32,12 @@ public final class ManySnapshots {
                                 List.of())
                         .with(
                                 new NodeHeartbeat.Run(
-                                        1, List.of(), false, List.of(), OptionalInt.of(1))));
+                                        1,
+                                        List.of(),
+                                        false,
+                                        List.of(),
+                                        OptionalInt.of(1),
+                                        Optional.empty())));
     }
 
     /** Adds volumes with 20 snapshots each. */

@@ -19,6 +19,9 @@ import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.probation.Cause;
+import io.mirach.server.probation.Finding;
+import io.mirach.server.probation.Ranks;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -34,11 +37,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PlacementDriverTest {
-    private static Set<UUID> slow;
+    private static Ranks ranks;
 
     @BeforeEach
     void allDisksAreWell() {
-        slow = Set.of();
+        ranks = Ranks.ALL_SOUND;
     }
 
     private static final VolumeId VOLUME = new VolumeId(1);
@@ -67,7 +70,7 @@ class PlacementDriverTest {
                 Set.of(),
                 List.of(),
                 Map.of(),
-                slow,
+                ranks,
                 DiskSight.NONE,
                 0);
     }
@@ -286,7 +289,7 @@ class PlacementDriverTest {
     @Test
     void slowDiskLosesItsLeadershipToOneThatIsNotAndGetsItBack() {
         PlacementGroupId pg1 = new PlacementGroupId(1);
-        slow = dirs(1);
+        ranks = TestRecords.slow(dirs(1));
         assertThat(plan(image(), Map.of(pg1, view(1, 1_000, 2, 3))))
                 .singleElement()
                 .isInstanceOfSatisfying(
@@ -295,9 +298,9 @@ class PlacementDriverTest {
         assertThat(plan(image(), Map.of(pg1, view(2, 60_000, 1, 3)))).isEmpty();
         // Nobody else can.
         assertThat(plan(image(), Map.of(pg1, view(1, 60_000)))).isEmpty();
-        slow = dirs(1, 2, 3);
+        ranks = TestRecords.slow(dirs(1, 2, 3));
         assertThat(plan(image(), Map.of(pg1, view(1, 60_000, 2, 3)))).isEmpty();
-        slow = Set.of();
+        ranks = Ranks.ALL_SOUND;
         assertThat(plan(image(), Map.of(pg1, view(2, 60_000, 1, 3))))
                 .extracting(Step::key)
                 .containsExactly("lead pg1");
@@ -313,13 +316,33 @@ class PlacementDriverTest {
                         dirs(2),
                         1_000,
                         members(dirs(1, 2, 3, 4), Set.of(), Set.of(), dirs(2, 3, 4)));
-        slow = dirs(2);
+        ranks = Ranks.of(List.of(Finding.of(dir(2), Cause.SLOW_DISK, "", 1)));
         assertThat(plan(image(), Map.of(pg1, elected)))
                 .containsExactly(
                         new GroupStep.MoveLeader(
                                 GroupStep.Group.of(image().placementGroups().get(pg1)),
                                 dir(4),
                                 dir(2)));
+    }
+
+    @Test
+    void leadersMoveOnlyToABetterRankAndOnlyInTheGroupsOfAFinding() {
+        PlacementGroupId pg1 = new PlacementGroupId(1);
+        UUID first = MetaFixtures.dir(1);
+        List<Finding> findings =
+                List.of(
+                        new Finding(first, Cause.GATEWAY_CUT, "", 1, 1, Optional.of(List.of(pg1))),
+                        Finding.of(MetaFixtures.dir(2), Cause.CUT_OFF, "", 1),
+                        Finding.of(MetaFixtures.dir(3), Cause.RESTARTED, "", 1));
+        ranks = Ranks.of(findings);
+
+        assertThat(plan(image(), Map.of(pg1, view(1, 1_000, 2, 3))))
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        GroupStep.MoveLeader.class,
+                        step -> assertThat(step.to()).isEqualTo(MetaFixtures.dir(3)));
+        assertThat(plan(image(), Map.of(pg1, view(1, 60_000, 2)))).isEmpty();
+        assertThat(plan(image(), Map.of(new PlacementGroupId(2), view(1, 60_000, 2, 3)))).isEmpty();
     }
 
     @Test

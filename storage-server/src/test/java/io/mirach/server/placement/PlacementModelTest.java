@@ -19,6 +19,7 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.probation.Ranks;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -143,7 +144,7 @@ class PlacementModelTest {
                 arrived,
                 held,
                 rooms,
-                Set.of(),
+                Ranks.ALL_SOUND,
                 new DiskSight(
                         disks.failed,
                         disks.failed,

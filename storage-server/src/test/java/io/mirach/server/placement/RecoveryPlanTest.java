@@ -10,6 +10,7 @@ import io.mirach.model.Replica;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.probation.Ranks;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -60,7 +61,7 @@ class RecoveryPlanTest {
                                 new ClusterSight.Held(dir(2), BEFORE),
                                 new ClusterSight.Held(dir(3), BEFORE)),
                         Map.of(),
-                        Set.of(),
+                        Ranks.ALL_SOUND,
                         DiskSight.NONE,
                         0);
         return WholePlan.of(image, sight).stream().map(Step::key).toList();

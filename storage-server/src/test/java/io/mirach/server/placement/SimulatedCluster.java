@@ -19,6 +19,7 @@ import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.probation.Ranks;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -221,7 +222,7 @@ public final class SimulatedCluster {
                 Set.of(),
                 List.of(),
                 rooms,
-                Set.of(),
+                Ranks.ALL_SOUND,
                 new DiskSight(
                         failed,
                         failed,

@@ -9,6 +9,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.probation.Ranks;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,7 +50,7 @@ class SurvivalTest {
                 Set.of(),
                 List.of(),
                 Map.of(),
-                Set.of(),
+                Ranks.ALL_SOUND,
                 DiskSight.NONE,
                 0);
     }

@@ -9,6 +9,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import java.util.List;
@@ -78,7 +79,7 @@ class UnprovenReplicaTest {
                 Set.of(),
                 List.of(),
                 Map.of(),
-                slow,
+                TestRecords.slow(slow),
                 DiskSight.NONE,
                 0);
     }

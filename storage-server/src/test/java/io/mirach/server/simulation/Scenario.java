@@ -76,6 +76,13 @@ final class Scenario {
             cluster.disks.checkpointRepairs();
         }
         awaitRest(cluster.network::isCalm);
+        if (isOld) {
+            storming = true;
+            work(guests.get(0).process.name(), guests.get(0).process, guests.get(0)::act);
+            new LastingFault(cluster).strike();
+            storming = false;
+            awaitRest(() -> true);
+        }
         driver.ifPresent(Driver::removeGateway);
         owner.cloneKeptSnapshots();
         if (!cluster.hasTenants && !hasSharers && !isOld) {

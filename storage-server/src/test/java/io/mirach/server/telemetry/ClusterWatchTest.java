@@ -69,6 +69,7 @@ class ClusterWatchTest {
                         1,
                         lastSeenMs,
                         OptionalInt.empty(),
+                        Optional.empty(),
                         Optional.empty()),
                 IMAGE);
     }

@@ -9,6 +9,7 @@ import io.mirach.tls.Authenticator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** A node's real routes on a simulated network. */
@@ -28,18 +29,20 @@ public final class SimulatedRoutes {
                         new CallerLimits(NativeServerConfig.at(address)));
         Map<Optional<Long>, RequestRoutes> byGeneration = new HashMap<>();
         return (opcode, generation) ->
-                byGeneration
-                        .computeIfAbsent(
-                                generation,
-                                any ->
-                                        routes.forPeer(
-                                                new Hello(
-                                                        Frame.PROTOCOL_VERSION,
-                                                        Optional.empty(),
-                                                        "peer",
-                                                        Optional.empty(),
-                                                        generation)))
-                        .handlerOf(opcode.number())
-                        .orElseThrow();
+                opcode == Opcode.PING
+                        ? (caller, body) -> CompletableFuture.completedFuture(body)
+                        : byGeneration
+                                .computeIfAbsent(
+                                        generation,
+                                        any ->
+                                                routes.forPeer(
+                                                        new Hello(
+                                                                Frame.PROTOCOL_VERSION,
+                                                                Optional.empty(),
+                                                                "peer",
+                                                                Optional.empty(),
+                                                                generation)))
+                                .handlerOf(opcode.number())
+                                .orElseThrow();
     }
 }

@@ -308,6 +308,11 @@ final class ChaosRun {
             Duration pause = Duration.ofNanos(history.takeLongestWriteNanos());
             scene.workload().setCalm(true);
             List<Violation> found = new ArrayList<>();
+            if (fault.longestWait().filter(limit -> pause.compareTo(limit) >= 0).isPresent()) {
+                found.add(
+                        new Violation(
+                                "a write waited " + pause.toMillis() + " ms: " + what, List.of()));
+            }
             if (filler.isPresent()) {
                 filler.get().check();
             }

@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
  */
 class ChaosIT {
     private static final String FAULTS =
-            "kill-leader,stop-leader,isolate-leader,cut-raft,take-over,migrate,share";
+            "kill-leader,stop-leader,isolate-leader,cut-raft,take-over,migrate,share,"
+                    + "client-link-down,hung-reads";
     private static final String DISKS = "log-sync-error,store-read-error,power-loss-all,flip-log";
 
     private static final int FURTHER_FAULTS = 3;
@@ -125,6 +126,8 @@ class ChaosIT {
                 Faults.all().stream()
                         .filter(fault -> fault.suitsDisks(1))
                         .filter(fault -> Workloads.unsuited(Workloads.REGISTERS, fault).isEmpty())
+                        // On a machine that other tests saturate, no node is slower than the rest.
+                        .filter(fault -> fault.longestWait().isEmpty())
                         .map(Fault::name)
                         .collect(Collectors.toCollection(ArrayList::new));
         others.removeAll(

@@ -32,7 +32,7 @@ record LeaderCheck(UUID peer, PeerLink link, VoteGuard.Replicas replicas) {
                         .setRaftGroupId(
                                 ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.valueOf(group)))
                         .build();
-        link.history(header)
+        link.callIfKnown(PeerFrame.HISTORY, header)
                 .whenComplete(
                         (history, failure) -> {
                             if (failure != null

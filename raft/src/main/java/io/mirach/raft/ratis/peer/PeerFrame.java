@@ -35,7 +35,9 @@ final class PeerFrame {
     /** Body: two peer ids. */
     static final byte HELLO = 0x4d;
 
-    /** Body: empty, or one byte from hosts that answer {@link #HISTORY} and {@link #PROBE}. */
+    /**
+     * Body: one byte, the newest kind of request that the host answers; see {@link #newestKind}.
+     */
     static final byte WELCOME = 1;
 
     /** Body: UTF-8 text. */
@@ -53,6 +55,9 @@ final class PeerFrame {
 
     /** Request and reply are {@link #PADDING}. */
     static final byte PROBE = 0x15;
+
+    /** Request and reply are the bytes of {@link Exchanges}. */
+    static final byte EXCHANGE = 0x16;
 
     /** Larger than a jumbo frame. */
     static final MessageLite PADDING = BytesValue.of(ByteString.copyFrom(new byte[10_000]));
@@ -111,7 +116,12 @@ final class PeerFrame {
     }
 
     static ByteBuf welcome(ByteBufAllocator allocator) {
-        return header(allocator, WELCOME, VERSION, 1).writeByte(1);
+        return header(allocator, WELCOME, VERSION, 1).writeByte(EXCHANGE);
+    }
+
+    /** Decodes the body of {@link #WELCOME}. Older releases send nothing, or the byte 1. */
+    static byte newestKind(byte[] welcome) {
+        return welcome.length == 0 ? NOTIFY_SNAPSHOT : (byte) Math.max(PROBE, welcome[0]);
     }
 
     private static ByteBuf header(ByteBufAllocator allocator, byte kind, long call, int size) {

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * leader.
  *
  * <p>Confined to its event loop, except for {@link #loop}, {@link #address}, {@link #call} and
- * {@link #history}.
+ * {@link #callIfKnown}.
  */
 final class PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
@@ -88,6 +88,7 @@ final class PeerLink {
     private final PeerSettings settings;
     private final UUID peer;
     private final EventLoop loop;
+    private final boolean replicates;
     private final Bootstrap bootstrap;
     private final Set<User> users = new LinkedHashSet<>();
     private final LongObjectMap<Answer> waiting = new LongObjectHashMap<>();
@@ -98,8 +99,7 @@ final class PeerLink {
     private boolean closed;
     private Channel channel;
     private FrameWriter writer;
-    // Older releases answer neither probes nor questions for histories.
-    private boolean answersChecks;
+    private byte newestKind;
     private boolean probing;
     private long probedNanos;
     private long lastCall;
@@ -109,13 +109,16 @@ final class PeerLink {
 
     /**
      * @param bootstrap with the channel class for {@code loop}
+     * @param replicates whether it carries entries and votes. Only then does it probe, and log
      */
     PeerLink(
             PeerSettings settings,
             UUID peer,
             HostPort address,
             EventLoop loop,
-            Bootstrap bootstrap) {
+            Bootstrap bootstrap,
+            boolean replicates) {
+        this.replicates = replicates;
         this.settings = settings;
         this.peer = peer;
         this.address = address;
@@ -146,12 +149,12 @@ final class PeerLink {
     }
 
     /** As {@link #call}; empty from a peer of an older release. */
-    CompletableFuture<Optional<byte[]>> history(MessageLite request) {
+    CompletableFuture<Optional<byte[]>> callIfKnown(byte kind, MessageLite request) {
         return ask(answer -> {
-                    if (isUp() && !answersChecks) {
+                    if (isUp() && kind > newestKind) {
                         answer.reply(new byte[0]);
                     } else {
-                        sendOrFail(PeerFrame.HISTORY, request, answer);
+                        sendOrFail(kind, request, answer);
                     }
                 })
                 .thenApply(body -> body.length == 0 ? Optional.empty() : Optional.of(body));
@@ -273,7 +276,7 @@ final class PeerLink {
         state = State.UP;
         backoffMillis = MIN_BACKOFF_MILLIS;
         silentSince = System.nanoTime();
-        if (answersChecks) {
+        if (probes()) {
             probe();
         } else {
             works();
@@ -284,8 +287,12 @@ final class PeerLink {
         List.copyOf(users).forEach(User::ready);
     }
 
+    private boolean probes() {
+        return replicates && newestKind >= PeerFrame.PROBE;
+    }
+
     private boolean isProbeDue() {
-        return answersChecks && !probing && System.nanoTime() - probedNanos > PROBE_NANOS;
+        return probes() && !probing && System.nanoTime() - probedNanos > PROBE_NANOS;
     }
 
     private void probe() {
@@ -298,7 +305,7 @@ final class PeerLink {
 
     private void works() {
         probing = false;
-        if (!wasUp) {
+        if (!wasUp && replicates) {
             LOG.info("Connected to peer {} at {}", peer, address);
         }
         wasUp = true;
@@ -327,7 +334,7 @@ final class PeerLink {
         }
         state = State.DOWN;
         channel.close();
-        if (wasUp && !closed) {
+        if (wasUp && !closed && replicates) {
             LOG.warn("No connection to peer {} at {}: {}", peer, address, why);
         }
         wasUp = false;
@@ -395,7 +402,7 @@ final class PeerLink {
                 throw new ProtocolException("it does not speak version " + PeerFrame.VERSION);
             }
             greeted = true;
-            answersChecks = body.length > 0;
+            newestKind = PeerFrame.newestKind(body);
             allow(settings.maxMessageBytes());
             up();
         }

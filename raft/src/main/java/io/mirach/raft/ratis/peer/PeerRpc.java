@@ -60,6 +60,7 @@ final class PeerRpc implements RaftServerRpc {
     private final PeerSettings settings;
     private final MultiThreadIoEventLoopGroup loops;
     private final PeerServer server;
+    private final Exchanges exchanges;
     private final EventLoop answeringLoop;
     private final EventLoop askingLoop;
     private final Bootstrap asking;
@@ -86,6 +87,11 @@ final class PeerRpc implements RaftServerRpc {
                         .channel(epoll ? EpollSocketChannel.class : NioSocketChannel.class)
                         .resolver(names);
         this.answeringLoop = loops.next();
+        this.exchanges =
+                new Exchanges(
+                        peer -> Optional.ofNullable(found.get(peer)),
+                        (peer, address) ->
+                                new PeerLink(settings, peer, address, askingLoop, asking, false));
         this.server =
                 new PeerServer(
                         server,
@@ -96,7 +102,8 @@ final class PeerRpc implements RaftServerRpc {
                                         epoll
                                                 ? EpollServerSocketChannel.class
                                                 : NioServerSocketChannel.class),
-                        this::disconnected);
+                        this::disconnected,
+                        exchanges);
     }
 
     private void disconnected(UUID peer) {
@@ -104,6 +111,10 @@ final class PeerRpc implements RaftServerRpc {
         if (link != null && !closed.get()) {
             new LeaderCheck(peer, link, settings.guard().replicas()).run();
         }
+    }
+
+    Exchanges exchanges() {
+        return exchanges;
     }
 
     EventLoop askingLoop() {
@@ -121,7 +132,7 @@ final class PeerRpc implements RaftServerRpc {
     private PeerLink link(RaftPeer peer) {
         return links.computeIfAbsent(
                 UUID.fromString(peer.getId().toString()),
-                id -> new PeerLink(settings, id, addressOf(id, peer), askingLoop, asking));
+                id -> new PeerLink(settings, id, addressOf(id, peer), askingLoop, asking, true));
     }
 
     private HostPort addressOf(UUID id, RaftPeer peer) {
@@ -143,8 +154,13 @@ final class PeerRpc implements RaftServerRpc {
     void silence() {
         if (!closed.get()) {
             server.silence();
-            askingLoop.execute(() -> links.values().forEach(PeerLink::close));
+            askingLoop.execute(this::closeLinks);
         }
+    }
+
+    private void closeLinks() {
+        links.values().forEach(PeerLink::close);
+        exchanges.close();
     }
 
     // ---- RaftServerRpc ----
@@ -209,7 +225,7 @@ final class PeerRpc implements RaftServerRpc {
             // By the time it answers, the voter may have entries that this history lacks.
             throw new IOException("the election in " + group + " is over");
         }
-        Optional<byte[]> told = await(header, link -> link.history(header));
+        Optional<byte[]> told = await(header, link -> link.callIfKnown(PeerFrame.HISTORY, header));
         if (told.isPresent()) {
             UUID voter = UUID.fromString(header.getReplyId().toStringUtf8());
             History voters = History.decode(told.get());
@@ -229,7 +245,7 @@ final class PeerRpc implements RaftServerRpc {
                         .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group))
                         .build();
         return link(follower)
-                .history(header)
+                .callIfKnown(PeerFrame.HISTORY, header)
                 .thenApplyAsync(
                         told -> {
                             try {
@@ -298,7 +314,7 @@ final class PeerRpc implements RaftServerRpc {
         }
         server.close();
         names.close();
-        askingLoop.submit(() -> links.values().forEach(PeerLink::close)).awaitUninterruptibly();
+        askingLoop.submit(this::closeLinks).awaitUninterruptibly();
         loops.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
                 .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
         server.awaitEnd(CLOSE_SECONDS);

@@ -68,6 +68,8 @@ final class PeerServer {
     private final UnappliedEntries unapplied;
     private final ByteString ownId;
     private final Consumer<UUID> disconnected;
+    private final Exchanges exchanges;
+    private final SilentPeers silentPeers;
     private volatile Channel listening;
 
     /**
@@ -78,7 +80,14 @@ final class PeerServer {
             PeerSettings settings,
             EventLoop loop,
             ServerBootstrap bootstrap,
-            Consumer<UUID> disconnected) {
+            Consumer<UUID> disconnected,
+            Exchanges exchanges) {
+        this.exchanges = exchanges;
+        this.silentPeers =
+                new SilentPeers(
+                        loop,
+                        settings.silenceMillis(),
+                        peer -> settings.guard().replicas().leaderGone(peer));
         this.server = server;
         this.settings = settings;
         this.loop = loop;
@@ -169,12 +178,20 @@ final class PeerServer {
         private Channel channel;
         private FrameWriter writer;
         private UUID peer;
+        private boolean appends;
         private int waiting; // Confined to the loop.
 
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             channel = ctx.channel();
             writer = new FrameWriter(channel);
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext ctx) {
+            if (appends) {
+                silentPeers.heard(peer);
+            }
         }
 
         @Override
@@ -187,6 +204,7 @@ final class PeerServer {
             switch (kind) {
                 case PeerFrame.APPEND -> append(call, body);
                 case PeerFrame.PROBE -> reply(call, PeerFrame.PADDING);
+                case PeerFrame.EXCHANGE -> exchange(call, body);
                 case PeerFrame.HISTORY -> {
                     var request = PeerFrame.decode(RaftRpcRequestProto.parser(), body);
                     later(
@@ -228,6 +246,14 @@ final class PeerServer {
                 // Of a newer release. The connection carries other groups, too.
                 default ->
                         fail(call, new ProtocolException("UNSUPPORTED kind of request: " + kind));
+            }
+        }
+
+        private void exchange(long call, byte[] body) {
+            try {
+                reply(call, exchanges.answer(body));
+            } catch (IOException | RuntimeException e) {
+                fail(call, e);
             }
         }
 
@@ -276,6 +302,7 @@ final class PeerServer {
         }
 
         private void append(long call, byte[] body) throws IOException {
+            appends = true;
             AppendEntriesRequestProto request =
                     PeerFrame.decode(AppendEntriesRequestProto.parser(), body);
             RaftRpcRequestProto header = request.getServerRequest();

@@ -14,6 +14,7 @@ import java.util.UUID;
  * @param address to listen on
  * @param maxMessageBytes the largest message that comes or goes
  * @param callTimeoutMillis how long a vote is waited for
+ * @param silenceMillis after which a leader counts as gone
  * @param connections see {@link RaftHostConfig}
  */
 public record PeerSettings(
@@ -21,6 +22,7 @@ public record PeerSettings(
         InetSocketAddress address,
         int maxMessageBytes,
         long callTimeoutMillis,
+        long silenceMillis,
         VoteGuard guard,
         History.Source histories,
         PeerConnections connections,

@@ -47,6 +47,10 @@ public final class PeerTransportFactory implements ServerFactory {
         ((PeerRpc) server.getServerRpc()).reach(peer, HostPort.parse(address));
     }
 
+    public static Exchanges exchanges(RaftServer server) {
+        return ((PeerRpc) server.getServerRpc()).exchanges();
+    }
+
     /** See {@link io.mirach.raft.RaftHost#abandon}. */
     public static void silence(RaftServer server) {
         ((PeerRpc) server.getServerRpc()).silence();

@@ -78,7 +78,7 @@ public final class VoteGuard {
             return Optional.empty();
         }
 
-        /** That peer's connection has closed, and it takes no new one. Never blocks. */
+        /** That peer has fallen silent, or has closed its connections. Never blocks. */
         default void leaderGone(UUID peer) {}
     }
 

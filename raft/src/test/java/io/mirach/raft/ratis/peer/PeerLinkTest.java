@@ -36,6 +36,7 @@ class PeerLinkTest {
                         null,
                         1 << 20,
                         0,
+                        0,
                         null,
                         null,
                         PeerConnections.PLAIN,
@@ -47,8 +48,9 @@ class PeerLinkTest {
                         UUID.randomUUID(),
                         HostPort.parse("127.0.0.1:1"),
                         channel.eventLoop(),
-                        new Bootstrap().channelFactory(factory).disableResolver());
-        link.history(PeerFrame.PADDING);
+                        new Bootstrap().channelFactory(factory).disableResolver(),
+                        true);
+        link.callIfKnown(PeerFrame.HISTORY, PeerFrame.PADDING);
         channel.runPendingTasks();
         // As an older release greets: no probe waits for an answer.
         channel.writeInbound(

@@ -81,6 +81,7 @@ class PeerRpcTest {
                                 new InetSocketAddress("127.0.0.1", port),
                                 MAX_BYTES,
                                 5000,
+                                5000,
                                 new VoteGuard(
                                         directory,
                                         (what, cause) -> {},

@@ -5,18 +5,15 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaSet;
-import io.mirach.protocol.Opcode;
+import io.mirach.model.StorageNode;
 import io.mirach.protocol.cluster.Stalls;
 import io.mirach.protocol.scheduler.Scheduler;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
@@ -26,8 +23,6 @@ import java.util.function.Supplier;
  * Thread-safe; never blocks.
  */
 public final class ClusterRouting {
-    // More than a jumbo frame.
-    private static final int PROBE_BYTES = 10_000;
     private static final ReplicaSet NO_REPLICAS = new ReplicaSet(0, List.of(), Optional.empty());
 
     private final Supplier<ClusterImage> image;
@@ -36,7 +31,7 @@ public final class ClusterRouting {
     private final RoutingConfig config;
     private final DoubleSupplier jitter;
     private final LeaderRouter meta;
-    private final StallWatch stalls = new StallWatch(this::probe);
+    private final StallWatch stalls;
     private final Map<PlacementGroupId, LeaderRouter> placementGroups = new ConcurrentHashMap<>();
 
     /**
@@ -61,10 +56,21 @@ public final class ClusterRouting {
         this.timer = timer;
         this.config = config;
         this.jitter = jitter;
+        this.stalls =
+                new StallWatch(
+                        () ->
+                                image.get().nodes().values().stream()
+                                        .map(StorageNode::nativeAddress)
+                                        .toList(),
+                        connections::request,
+                        timer);
         this.meta =
                 router(
                         new LeaderRouter.Group(
-                                "meta group", ClusterImage::metaReplicas, Optional.empty(), true));
+                                "meta group",
+                                ClusterImage::metaReplicas,
+                                Optional.empty(),
+                                Optional.empty()));
     }
 
     /** The meta group's leader. */
@@ -78,21 +84,11 @@ public final class ClusterRouting {
         return known != null ? known : placementGroups.computeIfAbsent(id, this::newRouter);
     }
 
-    /** Where requests to placement groups do not get on; to be asked every few seconds. */
-    public Optional<Stalls> stalls() {
+    /** Where a gateway's requests do not get on; to be asked every few seconds. */
+    public Optional<Stalls> stalls(String gateway) {
         Map<PlacementGroupId, Duration> waits = new HashMap<>();
         placementGroups.forEach((id, router) -> waits.put(id, router.longestWait()));
-        return stalls.look(image.get(), waits);
-    }
-
-    private CompletableFuture<?> probe(String address) {
-        return connections
-                .request(
-                        address,
-                        Opcode.PING,
-                        Unpooled.wrappedBuffer(new byte[PROBE_BYTES]),
-                        config.attemptTimeout())
-                .thenAccept(ByteBuf::release);
+        return stalls.look(gateway, waits);
     }
 
     private LeaderRouter newRouter(PlacementGroupId id) {
@@ -105,10 +101,10 @@ public final class ClusterRouting {
                             return group == null ? NO_REPLICAS : group.replicaSet();
                         },
                         Optional.ofNullable(now).map(PlacementGroup::preferredLeader),
-                        false));
+                        Optional.of(id)));
     }
 
     private LeaderRouter router(LeaderRouter.Group group) {
-        return new LeaderRouter(group, image, connections, timer, config, jitter);
+        return new LeaderRouter(group, image, connections, timer, config, jitter, stalls::doubt);
     }
 }

@@ -66,12 +66,36 @@ final class GroupAddresses {
      */
     Optional<Target> findLeader(List<Target> targets, UUID dataDir) {
         Optional<Target> member = find(targets, dataDir);
-        if (member.isPresent() || dataDir == null || !group.ledByAny()) {
+        if (member.isPresent() || dataDir == null || group.id().isPresent()) {
             return member;
         }
         return image.get()
                 .nodeOfDataDir(dataDir)
                 .map(node -> new Target(dataDir, node.nativeAddress()));
+    }
+
+    /**
+     * A hint goes before the preferred leader, and that before the next in turn.
+     *
+     * @param lastTried null if none was
+     */
+    Optional<Target> nextToTry(List<Target> targets, UUID lastTried, Optional<UUID> hint) {
+        if (targets.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Target> hinted =
+                hint.filter(dataDir -> !dataDir.equals(lastTried))
+                        .flatMap(dataDir -> findLeader(targets, dataDir));
+        if (hinted.isPresent()) {
+            return hinted;
+        }
+        if (lastTried == null) {
+            return group.firstGuess()
+                    .flatMap(guess -> find(targets, guess))
+                    .or(() -> Optional.of(targets.get(0)));
+        }
+        int last = find(targets, lastTried).map(targets::indexOf).orElse(-1);
+        return Optional.of(targets.get((last + 1) % targets.size()));
     }
 
     static Optional<Target> find(List<Target> targets, UUID dataDir) {

@@ -3,10 +3,12 @@ package io.mirach.client.routing;
 import io.mirach.client.transport.NeverSent;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaSet;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.data.LeadsCodec;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
@@ -24,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -50,6 +52,9 @@ public final class LeaderRouter {
 
     private static final Set<Opcode> QUEUED = EnumSet.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO);
 
+    // Even a leader that answers questions may have lost a request in a disk.
+    private static final int QUEUED_PATIENCE = 6;
+
     /** Without a deadline a request waits as long as it takes, as for a disk. */
     public static final Duration FOREVER = Duration.ZERO;
 
@@ -59,64 +64,37 @@ public final class LeaderRouter {
     /**
      * What the members are in a cluster map, and who is asked first.
      *
-     * @param ledByAny whether a hint counts that names none of them
+     * @param id empty for the meta group
      */
     record Group(
             String name,
             Function<ClusterImage, ReplicaSet> replicas,
             Optional<UUID> firstGuess,
-            boolean ledByAny) {}
-
-    private static final class Call {
-        final RoutedRequest request;
-        final long begunNanos = Scheduler.nanoTime();
-        final long deadlineNanos;
-        final boolean hasDeadline;
-        final CompletableFuture<ByteBuf> result = new CompletableFuture<>();
-        // Changed only by the thread that has the call in hand.
-        // Counts attempts begun and ended: odd while one is on its way.
-        final AtomicInteger attemptEdges = new AtomicInteger();
-        int quickTries;
-        int rounds;
-        MirachException lastFailure;
-        // Without one, it retries on its own after back pressure.
-        Optional<CongestionWindow.Ticket> ticket = Optional.empty();
-
-        Call(RoutedRequest request, Duration deadline) {
-            this.request = request;
-            this.hasDeadline = !deadline.isZero();
-            this.deadlineNanos = begunNanos + deadline.toNanos();
-        }
-
-        void leaveWindow() {
-            ticket.ifPresent(CongestionWindow.Ticket::leave);
-        }
-
-        long leftNanos() {
-            return hasDeadline ? deadlineNanos - Scheduler.nanoTime() : Long.MAX_VALUE;
-        }
-    }
+            Optional<PlacementGroupId> id) {}
 
     private final Group group;
     private final GroupAddresses addresses;
     private final NodeConnections connections;
     private final EventExecutor timer;
     private final RoutingConfig config;
+    private final Duration queuedTimeout;
     private final DoubleSupplier jitter;
+    private final Consumer<String> doubted;
+    // Of a placement group.
+    private final Optional<AttemptWatch> watch;
 
-    // Each attempt has a time limit, so a call that hangs comes here, or is parked behind one that
-    // does.
-    private final Set<Call> repeated = ConcurrentHashMap.newKeySet();
+    // A call that hangs is here, or on its way, or parked behind one that is.
+    private final Set<RoutedCall> repeated = ConcurrentHashMap.newKeySet();
     // By opcode, since reads and discards go on while writes wait for space.
     private final Map<Opcode, CongestionWindow> windows = new ConcurrentHashMap<>();
     private volatile boolean timerEnded;
 
     // Guarded by lock.
     private final Object lock = new Object();
-    private final Deque<Call> parked = new ArrayDeque<>();
+    private final Deque<RoutedCall> parked = new ArrayDeque<>();
     private UUID leader;
     // Looks for the leader; none while it is believed to be known.
-    private Call scout;
+    private RoutedCall scout;
     private UUID lastTried;
     private long searchStartedNanos;
     private boolean warned;
@@ -127,13 +105,31 @@ public final class LeaderRouter {
             NodeConnections connections,
             EventExecutor timer,
             RoutingConfig config,
-            DoubleSupplier jitter) {
+            DoubleSupplier jitter,
+            Consumer<String> doubted) {
         this.group = group;
         this.addresses = new GroupAddresses(group, image);
         this.connections = connections;
         this.timer = timer;
         this.config = config;
+        this.queuedTimeout = config.attemptTimeout().multipliedBy(QUEUED_PATIENCE);
         this.jitter = jitter;
+        this.doubted = doubted;
+        this.watch = group.id().map(this::newWatch);
+    }
+
+    private AttemptWatch newWatch(PlacementGroupId id) {
+        Duration timeout = config.attemptTimeout();
+        return new AttemptWatch(
+                new WatchedMembers(id, addresses, connections, timeout, this::ledBy, doubted),
+                timer,
+                timeout);
+    }
+
+    private void ledBy(UUID dataDir) {
+        synchronized (lock) {
+            leader = dataDir;
+        }
     }
 
     /**
@@ -145,7 +141,7 @@ public final class LeaderRouter {
      * @param deadline {@link #FOREVER} for none
      */
     public CompletableFuture<ByteBuf> call(RoutedRequest request, Duration deadline) {
-        Call call = new Call(request, deadline);
+        RoutedCall call = new RoutedCall(request, deadline);
         if (call.hasDeadline || !QUEUED.contains(request.opcode())) {
             route(call);
         } else {
@@ -174,21 +170,27 @@ public final class LeaderRouter {
         }
     }
 
-    /** For how long the oldest call has waited that had to be sent again; zero if there is none. */
+    /** For how long the oldest call has waited; zero if there is none. */
     Duration longestWait() {
         long now = Scheduler.nanoTime();
         return Duration.ofNanos(
-                repeated.stream().mapToLong(call -> now - call.begunNanos).max().orElse(0));
+                repeated.stream()
+                        .mapToLong(call -> now - call.begunNanos)
+                        .reduce(
+                                watch.map(AttemptWatch::longestWait)
+                                        .orElse(Duration.ZERO)
+                                        .toNanos(),
+                                Math::max));
     }
 
-    private void repeats(Call call) {
+    private void repeats(RoutedCall call) {
         if (repeated.add(call)) {
             call.result.whenComplete((reply, failure) -> repeated.remove(call));
         }
     }
 
     /** Sends a call to the leader, makes it the scout, or parks it. */
-    private void route(Call call) {
+    private void route(RoutedCall call) {
         if (endIfPointless(call)) {
             return;
         }
@@ -209,7 +211,7 @@ public final class LeaderRouter {
                     searchStartedNanos = Scheduler.nanoTime();
                     warned = false;
                 }
-                target = nextToTry(call, targets);
+                target = addresses.nextToTry(targets, lastTried, call.leaderHint());
                 lastTried = target.map(Target::dataDir).orElse(null);
             }
         }
@@ -225,30 +227,8 @@ public final class LeaderRouter {
         send(call, target.get(), isScout);
     }
 
-    // Under the lock. A hint goes before the preferred leader, that before the next in turn.
-    private Optional<Target> nextToTry(Call call, List<Target> targets) {
-        if (targets.isEmpty()) {
-            return Optional.empty();
-        }
-        if (call.lastFailure != null && call.lastFailure.leaderHint().isPresent()) {
-            UUID hint = call.lastFailure.leaderHint().get();
-            Optional<Target> hinted =
-                    hint.equals(lastTried) ? Optional.empty() : addresses.findLeader(targets, hint);
-            if (hinted.isPresent()) {
-                return hinted;
-            }
-        }
-        if (lastTried == null) {
-            return group.firstGuess()
-                    .flatMap(guess -> GroupAddresses.find(targets, guess))
-                    .or(() -> Optional.of(targets.get(0)));
-        }
-        int last = GroupAddresses.find(targets, lastTried).map(targets::indexOf).orElse(-1);
-        return Optional.of(targets.get((last + 1) % targets.size()));
-    }
-
     // Under the lock.
-    private void park(Call call) {
+    private void park(RoutedCall call) {
         parked.add(call);
         if (call.hasDeadline) {
             schedule(
@@ -266,7 +246,7 @@ public final class LeaderRouter {
         }
     }
 
-    private void send(Call call, Target target, boolean isScout) {
+    private void send(RoutedCall call, Target target, boolean isScout) {
         RoutedRequest request = call.request;
         ByteBuf body;
         try {
@@ -275,7 +255,9 @@ public final class LeaderRouter {
             fail(call, e);
             return;
         }
-        Duration timeout = request.attemptTimeout(config.attemptTimeout());
+        boolean watched = watch.isPresent() && QUEUED.contains(request.opcode());
+        Duration timeout =
+                watched ? queuedTimeout : request.attemptTimeout(config.attemptTimeout());
         if (call.hasDeadline) {
             timeout = Duration.ofNanos(Math.min(timeout.toNanos(), Math.max(1, call.leftNanos())));
         }
@@ -290,12 +272,21 @@ public final class LeaderRouter {
                         }
                     });
         }
-        connections
-                .request(target.address(), request.opcode(), body, timeout, request::abandoned)
-                .whenComplete((reply, failure) -> answered(call, target, reply, failure));
+        CompletableFuture<ByteBuf> sent =
+                connections.request(
+                        target.address(), request.opcode(), body, timeout, request::abandoned);
+        AttemptWatch.Attempt onItsWay =
+                watched ? watch.get().sent(target, call.begunNanos, sent) : null;
+        sent.whenComplete(
+                (reply, failure) -> {
+                    if (onItsWay != null) {
+                        watch.get().ended(onItsWay);
+                    }
+                    answered(call, target, reply, failure);
+                });
     }
 
-    private void answered(Call call, Target target, ByteBuf reply, Throwable failure) {
+    private void answered(RoutedCall call, Target target, ByteBuf reply, Throwable failure) {
         call.attemptEdges.incrementAndGet();
         if (failure instanceof MirachException e
                 && e.code() == ErrorCode.BACK_PRESSURED
@@ -321,6 +312,9 @@ public final class LeaderRouter {
             return;
         }
         call.lastFailure = e;
+        if (e.code() == ErrorCode.UNREACHABLE) {
+            doubted.accept(target.address());
+        }
         if (e.code().handling() == ErrorCode.Handling.UNKNOWN && !NeverSent.caused(e)) {
             call.request.leftUnsettled();
         }
@@ -351,7 +345,7 @@ public final class LeaderRouter {
     }
 
     /** The attempt met no leader (or it is unknown what it met): on to the next. */
-    private void failedAttempt(Call call, Optional<Target> target, MirachException e) {
+    private void failedAttempt(RoutedCall call, Optional<Target> target, MirachException e) {
         call.lastFailure = e;
         repeats(call);
         boolean warn = false;
@@ -381,7 +375,7 @@ public final class LeaderRouter {
         }
     }
 
-    private void pause(Call call) {
+    private void pause(RoutedCall call) {
         repeats(call);
         call.quickTries = 0;
         long nanos = config.backoffNanos(call.rounds++, jitter.getAsDouble());
@@ -405,7 +399,7 @@ public final class LeaderRouter {
         }
     }
 
-    private void schedule(Call call, long nanos, Runnable task) {
+    private void schedule(RoutedCall call, long nanos, Runnable task) {
         try {
             timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException closing) {
@@ -418,8 +412,8 @@ public final class LeaderRouter {
     }
 
     /** A leader's answer came from {@code target}, or it takes as long as only a leader does. */
-    private void found(Call call, Target target) {
-        List<Call> waiting;
+    private void found(RoutedCall call, Target target) {
+        List<RoutedCall> waiting;
         boolean tell;
         synchronized (lock) {
             if (scout != call) {
@@ -438,7 +432,7 @@ public final class LeaderRouter {
         waiting.forEach(this::route);
     }
 
-    private boolean endIfPointless(Call call) {
+    private boolean endIfPointless(RoutedCall call) {
         Optional<MirachException> why =
                 timerEnded ? Optional.of(closing()) : call.request.abandoned();
         if (why.isEmpty() && call.leftNanos() <= 0) {
@@ -456,20 +450,20 @@ public final class LeaderRouter {
         return true;
     }
 
-    private void succeed(Call call, ByteBuf reply) {
+    private void succeed(RoutedCall call, ByteBuf reply) {
         if (!call.result.complete(reply)) {
             reply.release();
         }
     }
 
-    private void fail(Call call, Throwable failure) {
+    private void fail(RoutedCall call, Throwable failure) {
         passOnTheSearch(call);
         call.leaveWindow();
         call.result.completeExceptionally(failure);
     }
 
     /** If the scout ends without having found a leader, the next in line takes over. */
-    private void passOnTheSearch(Call call) {
+    private void passOnTheSearch(RoutedCall call) {
         synchronized (lock) {
             if (scout != call) {
                 return;
@@ -477,7 +471,7 @@ public final class LeaderRouter {
             scout = null;
         }
         while (true) {
-            Call next;
+            RoutedCall next;
             synchronized (lock) {
                 if (scout != null || parked.isEmpty()) {
                     return;

@@ -234,9 +234,13 @@ final class NodeConnection {
     private void writeWaiting() {
         while (!unwritten.isEmpty() && takesMore()) {
             Call call = unwritten.remove();
-            call.abandoned.get().ifPresentOrElse(why -> fail(call, why), () -> write(call));
+            whyUnwanted(call).ifPresentOrElse(why -> fail(call, why), () -> write(call));
         }
         channel.flush();
+    }
+
+    private Optional<MirachException> whyUnwanted(Call call) {
+        return call.reply.isDone() ? Optional.of(unreachable("cancelled")) : call.abandoned.get();
     }
 
     private void write(Call call) {
@@ -326,7 +330,7 @@ final class NodeConnection {
         List<Runnable> failures = new ArrayList<>();
         unwritten.removeIf(
                 call -> {
-                    Optional<MirachException> abandoned = call.abandoned.get();
+                    Optional<MirachException> abandoned = whyUnwanted(call);
                     abandoned.ifPresent(why -> failures.add(() -> fail(call, why)));
                     return abandoned.isPresent();
                 });

@@ -81,6 +81,7 @@ final class GroupHealth {
         judgeServing(all, PgView.Condition.CREATING);
         all.forEach(this::judgeRecovery);
         all.forEach(this::judgeScrub);
+        all.forEach(this::judgeBackfills);
         Map<String, Map<String, List<Troubled>>> byNode = new HashMap<>();
         for (PgView pg : all) {
             for (PgView.Member member : pg.members()) {
@@ -138,6 +139,22 @@ final class GroupHealth {
                                 : "; what it was before is kept on "
                                         + String.join(", ", recovery.leftOn())),
                 "when all is checked: mirach pg recover " + name(pg) + " --discard-old");
+    }
+
+    private void judgeBackfills(PgView pg) {
+        for (PgView.Member member : pg.members()) {
+            member.backfill()
+                    .filter(backfill -> backfill.round() > 0)
+                    .flatMap(PgView.Backfill::problem)
+                    .ifPresent(
+                            why ->
+                                    reasons.add(
+                                            Health.WARN,
+                                            "BACKFILL_TOO_SLOW",
+                                            "the backfill of %s on node %s cannot finish: %s"
+                                                    .formatted(name(pg), member.node(), why),
+                                            "look at that node's link and disk, or limit the volumes' write rates"));
+        }
     }
 
     private void judgeScrub(PgView pg) {

@@ -78,7 +78,7 @@ final class HealthReport {
         new ReachHealth(seen, reasons).judge(nodes, gateways, groups);
         DfView df = reports.space().df();
         df.rows().forEach(this::judgeRoom);
-        reports.slowDisks().forEach(this::judgeSpeed);
+        new ProbationHealth(image, seen, reasons).judge();
         reports.movedNodes().forEach(this::judgeMove);
         seen.disks()
                 .snapshotBudget(image)
@@ -231,20 +231,6 @@ final class HealthReport {
                 .map(DataDir::raftAddress)
                 .distinct()
                 .collect(Collectors.joining(", "));
-    }
-
-    private void judgeSpeed(ClusterReports.SlowDisk slow) {
-        reasons.add(
-                Health.WARN,
-                "DISK_SLOW",
-                slow.dir().path()
-                        + " on node "
-                        + slow.node()
-                        + " is much slower than the others, or was a minute ago (a write to it"
-                        + " takes "
-                        + slow.dir().syncMs()
-                        + " ms): it leads no group that another data dir can lead",
-                "look at that disk; if it stays so: mirach node drain " + slow.node());
     }
 
     private void judgeGateway(GatewayView gateway) {

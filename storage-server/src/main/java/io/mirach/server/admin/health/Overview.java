@@ -20,6 +20,7 @@ import io.mirach.server.history.Recorder;
 import io.mirach.server.history.Sample;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.Survival;
+import io.mirach.server.probation.Ranks;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -161,7 +162,7 @@ public record Overview(
                         .collect(Collectors.toMap(PgView.Member::dataDir, one -> 1, Integer::sum));
         Map<UUID, DfView.Fill> fills = new HashMap<>();
         reports.space().df().rows().forEach(row -> fills.put(row.dataDir(), row.fill()));
-        Set<UUID> slow = reports.observations().slowDisks();
+        Ranks ranks = reports.observations().ranks().ranks();
         List<DiskView> all = new DiskReports(image, reports.observations(), outlook).all();
         return all.stream()
                 .map(
@@ -170,7 +171,9 @@ public record Overview(
                                         disk,
                                         disk.id().map(leaders::get).orElse(0),
                                         disk.id().map(fills::get).orElse(DfView.Fill.OK),
-                                        disk.id().filter(slow::contains).isPresent()))
+                                        disk.id()
+                                                .filter(id -> ProbationHealth.isSlow(ranks, id))
+                                                .isPresent()))
                 .collect(Collectors.groupingBy(each -> each.disk().node()));
     }
 }

@@ -23,7 +23,9 @@ record ReachHealth(NodeObservations seen, HealthReasons reasons) {
                         .map(Stalls::stuck)
                         .filter(stuck -> !stuck.isEmpty())
                         .ifPresent(stuck -> judgeStuck(gateway, stuck, groups));
-                seen.cutOffNodes().from(gateway.name()).forEach(node -> judgeCut(gateway, node));
+                seen.ranks()
+                        .unreachableFrom(gateway.name())
+                        .forEach(node -> judgeCut(gateway, node));
             }
         }
     }
@@ -78,6 +80,8 @@ record ReachHealth(NodeObservations seen, HealthReasons reasons) {
                 Health.WARN,
                 "NODE_UNREACHABLE",
                 "node " + node + " is up, and gateway " + gateway.name() + " gets no data to it",
-                "see that the gateway reaches its native-address, also with large packets (MTU)");
+                seen.ranks().isCutFromMost(gateway.name())
+                        ? "look at the gateway's own network: it misses most nodes, so no leader moves"
+                        : "see that the gateway reaches its native-address, also with large packets (MTU)");
     }
 }

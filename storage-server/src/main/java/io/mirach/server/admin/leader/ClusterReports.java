@@ -32,7 +32,6 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.cluster.AttachmentTerms;
-import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.placement.Upkeep;
@@ -43,7 +42,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -248,13 +246,19 @@ public final class ClusterReports {
                         .filter(m -> m.role().equals(ReplicaStatus.Role.LEADER.name()))
                         .map(PgView.Member::node)
                         .findFirst();
+        Optional<String> unheard =
+                leader.isPresent()
+                        ? Optional.empty()
+                        : seen.unheardLeader(image, raftGroupId)
+                                .flatMap(image::nodeOfDataDir)
+                                .map(StorageNode::name);
         return new PgView(
                 id,
                 raftGroupId,
                 isNew && leader.isEmpty()
                         ? PgView.Condition.CREATING
-                        : condition(state, leader.isPresent(), whole),
-                leader.flatMap(l -> leaderNode),
+                        : condition(state, leader.isPresent() || unheard.isPresent(), whole),
+                leader.flatMap(l -> leaderNode).or(() -> unheard),
                 leader.map(ReplicaStatus::term).orElse(0L),
                 leader.map(l -> l.applied().index()).orElse(0L),
                 members,
@@ -447,21 +451,6 @@ public final class ClusterReports {
     /** How much there is of it, and how much is used. */
     public SpaceReport space() {
         return new SpaceReport(image, seen);
-    }
-
-    /** A data dir that is much slower than the others. */
-    public record SlowDisk(String node, NodeHeartbeat.DirUsage dir) {}
-
-    public List<SlowDisk> slowDisks() {
-        Set<UUID> slow = seen.slowDisks();
-        return sorted(image.nodes().keySet(), Comparator.naturalOrder()).stream()
-                .flatMap(
-                        node ->
-                                seen.of(node).stream()
-                                        .flatMap(heartbeat -> heartbeat.dirs().stream())
-                                        .filter(dir -> slow.contains(dir.dataDir()))
-                                        .map(dir -> new SlowDisk(node, dir)))
-                .toList();
     }
 
     /** Those that have other addresses of late, as they were before. */

@@ -27,12 +27,19 @@ public record SpaceReport(ClusterImage image, NodeObservations seen) {
                 .capacity(
                         image,
                         image.nodes().keySet().stream()
-                                .flatMap(node -> seen.of(node).stream())
-                                .flatMap(heartbeat -> heartbeat.dirs().stream())
+                                .flatMap(node -> inService(node).stream())
                                 .map(NodeHeartbeat.DirUsage::dataDir)
                                 .collect(Collectors.toSet()));
     }
 
+    private List<NodeHeartbeat.DirUsage> inService(String node) {
+        return seen.of(node)
+                .filter(any -> seen.isUp(node))
+                .map(NodeHeartbeat::dirs)
+                .orElse(List.of());
+    }
+
+    /** The disks of a node that is down have rows without usable space, and are in no total. */
     public DfView df() {
         DiskCapacity usable = usable();
         List<DfView.Row> rows = new ArrayList<>();
@@ -82,8 +89,7 @@ public record SpaceReport(ClusterImage image, NodeObservations seen) {
                 disk.dataDir().ifPresent(id -> fileSystems.put(id, disk.fileSystem()));
             }
             Set<String> counted = new HashSet<>();
-            for (NodeHeartbeat.DirUsage dir :
-                    seen.of(node).map(NodeHeartbeat::dirs).orElse(List.of())) {
+            for (NodeHeartbeat.DirUsage dir : inService(node)) {
                 used += dir.usedBytes();
                 String fileSystem = fileSystems.getOrDefault(dir.dataDir(), "");
                 if (fileSystem.isEmpty() || counted.add(fileSystem)) {

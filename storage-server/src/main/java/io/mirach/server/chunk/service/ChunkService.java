@@ -15,6 +15,7 @@ import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.BlockStatusRequestCodec;
+import io.mirach.protocol.data.LeadsCodec;
 import io.mirach.protocol.data.ReadReply;
 import io.mirach.protocol.data.ReadReplyCodec;
 import io.mirach.protocol.data.ReadRequest;
@@ -124,6 +125,11 @@ public final class ChunkService implements AutoCloseable {
                 : group.readAside(work);
     }
 
+    /** Empty until that data dir has served a group. */
+    public Optional<DirTraffic> traffic(UUID dataDir) {
+        return Optional.ofNullable(dirs.get(dataDir)).map(ServedDir::traffic);
+    }
+
     /** The groups that are served here now. */
     Collection<ServedGroup> groups() {
         return groups.all();
@@ -156,6 +162,8 @@ public final class ChunkService implements AutoCloseable {
                         answer(body, ReadRequestCodec::decode, request -> read(request, true))
                                 .thenApply(blocks -> ReadReplyCodec.encode(blocks, allocator)));
         handlers.put(
+                Opcode.LEADS, (caller, body) -> answer(body, LeadsCodec::decodeGroup, this::leads));
+        handlers.put(
                 Opcode.LIST_VOLUMES,
                 (caller, body) ->
                         answer(
@@ -187,9 +195,11 @@ public final class ChunkService implements AutoCloseable {
         long begunNanos = Scheduler.nanoTime();
         VolumeId volume = request.identity().volume();
         int bytes = request.data().readableBytes();
+        PlacementGroupId id = request.placementGroup();
         return write(request)
                 .thenApply(
                         done -> {
+                            groups.wrote(id, Scheduler.nanoTime() - begunNanos);
                             times.answered(volume, VolumeTimes.Kind.WRITE, bytes, begunNanos);
                             return Unpooled.EMPTY_BUFFER;
                         });
@@ -222,6 +232,13 @@ public final class ChunkService implements AutoCloseable {
                                     begunNanos);
                             return answer;
                         });
+    }
+
+    private CompletableFuture<ByteBuf> leads(PlacementGroupId id) {
+        ServedGroup group = groups.get(id);
+        return group != null && group.leads()
+                ? CompletableFuture.completedFuture(LeadsCodec.encode(group.dataDir()))
+                : CompletableFuture.failedFuture(MirachException.notLeader(Optional.empty()));
     }
 
     private static CompletableFuture<ByteBuf> empty(CompletableFuture<Void> done) {
@@ -267,6 +284,7 @@ public final class ChunkService implements AutoCloseable {
             return failed(
                     ErrorCode.BACK_PRESSURED, "a disk of " + group.id() + " is freeing space");
         }
+        group.dir().traffic().wrote(length);
         return group.dir()
                 .writes()
                 .submit(
@@ -407,6 +425,7 @@ public final class ChunkService implements AutoCloseable {
                 loop.add(read, read.blockCount() <= config.smallReadBlocks() && dirs.size() == 1);
             }
         }
+        read.count();
         return read.answer;
     }
 

@@ -4,12 +4,13 @@ import io.mirach.protocol.scheduler.Scheduler;
 import java.util.UUID;
 
 /** The queues of one data dir. Each has its own, so a disk that hangs holds up no other. */
-record ServedDir(UUID id, ReaderThreads readers, FairWrites writes) {
+record ServedDir(UUID id, ReaderThreads readers, FairWrites writes, DirTraffic traffic) {
     static ServedDir of(UUID id, ChunkServiceConfig config) {
         return new ServedDir(
                 id,
                 new ReaderThreads(config.readerThreads(), config.maxQueuedReads()),
-                new FairWrites(config.writeShareBytes(), Scheduler::nanoTime));
+                new FairWrites(config.writeShareBytes(), Scheduler::nanoTime),
+                new DirTraffic());
     }
 
     void close() {

@@ -33,6 +33,9 @@ final class ServedGroup {
     // Well below the time after which a client sends a write again. Orders wait as long.
     private static final int THROTTLED_QUEUE_SECONDS = 2;
 
+    /** A backfill may slow writes, but none may wait or be refused for longer. */
+    static final long LONGEST_BRAKED_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final ServedDir dir;
     private final PlacementGroupId id;
     private final ReplicatedLog<ChunkReply> log;
@@ -42,6 +45,9 @@ final class ServedGroup {
     private final Map<LayerId, CompletableFuture<Void>> seals = new ConcurrentHashMap<>();
     private final AtomicBoolean steppingAside = new AtomicBoolean();
     private volatile boolean throttled;
+    // The first and the last of a series of refusals. A race only shifts its start.
+    private volatile long firstRefusedNanos;
+    private volatile long refusedNanos = Scheduler.nanoTime() - LONGEST_BRAKED_NANOS;
 
     ServedGroup(
             ServedDir dir,
@@ -103,6 +109,7 @@ final class ServedGroup {
         if (bytesInFlight.addAndGet(size) > maxBytesInFlight && bytesInFlight.get() > size) {
             bytesInFlight.addAndGet(-size);
             command.release();
+            refused();
             return CompletableFuture.failedFuture(
                     new MirachException(
                             ErrorCode.BACK_PRESSURED, "too many writes are in flight in " + id));
@@ -123,6 +130,20 @@ final class ServedGroup {
                             }
                         });
         return outcome;
+    }
+
+    private void refused() {
+        long now = Scheduler.nanoTime();
+        if (now - refusedNanos >= LONGEST_BRAKED_NANOS / 2) {
+            firstRefusedNanos = now;
+        } else if (now - firstRefusedNanos >= LONGEST_BRAKED_NANOS) {
+            hurry();
+        }
+        refusedNanos = now;
+    }
+
+    void hurry() {
+        log.hurry();
     }
 
     /** Reads for a thread that all data dirs share, and that a disk which hangs must not keep. */
@@ -207,9 +228,11 @@ final class ServedGroup {
                 case NOT_READY ->
                         new MirachException(
                                 ErrorCode.NOT_READY, "the new leader of " + id + " still waits");
-                case BACK_PRESSURED ->
-                        new MirachException(
-                                ErrorCode.BACK_PRESSURED, "the log of " + id + " is busy");
+                case BACK_PRESSURED -> {
+                    refused();
+                    yield new MirachException(
+                            ErrorCode.BACK_PRESSURED, "the log of " + id + " is busy");
+                }
                 case NO_SUCH_GROUP ->
                         new MirachException(
                                 ErrorCode.NO_SUCH_PLACEMENT_GROUP, id + " is not served here");

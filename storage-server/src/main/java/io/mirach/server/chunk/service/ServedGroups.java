@@ -60,6 +60,13 @@ final class ServedGroups {
         return groups.values().stream().map(ServedGroups::answering).toList();
     }
 
+    /** A write has taken so long at this node. */
+    void wrote(PlacementGroupId id, long nanos) {
+        if (nanos >= ServedGroup.LONGEST_BRAKED_NANOS) {
+            groups.getOrDefault(id, List.of()).forEach(ServedGroup::hurry);
+        }
+    }
+
     boolean contains(ServedGroup replica) {
         return groups.getOrDefault(replica.id(), List.of()).contains(replica);
     }

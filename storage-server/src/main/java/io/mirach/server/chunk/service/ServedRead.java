@@ -1,5 +1,6 @@
 package io.mirach.server.chunk.service;
 
+import io.mirach.model.Block;
 import io.mirach.protocol.data.ReadReply;
 import io.mirach.server.chunk.DataRead;
 import io.mirach.server.store.direct.ReadBatch;
@@ -32,6 +33,11 @@ final class ServedRead {
 
     int blockCount() {
         return work.blockCount();
+    }
+
+    /** Once it is under way. */
+    void count() {
+        group.dir().traffic().reads((long) blockCount() * Block.BYTES, answer);
     }
 
     ReaderThreads readers() {

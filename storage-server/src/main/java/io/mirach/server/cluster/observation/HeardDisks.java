@@ -70,7 +70,7 @@ public final class HeardDisks {
         stalled.put(
                 node,
                 heartbeat.backfills().stream()
-                        .filter(each -> each.problem().isPresent())
+                        .filter(each -> each.round() == 0 && each.problem().isPresent())
                         .map(each -> new ClusterSight.Held(each.dataDir(), each.raftGroupId()))
                         .toList());
         for (DataDir dir : heartbeat.node().dataDirs()) {

@@ -1,5 +1,7 @@
 package io.mirach.server.cluster.observation;
 
+import io.mirach.server.probation.Finding;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -14,6 +16,8 @@ import java.util.OptionalInt;
  *     this time
  * @param requiredLevel what nodes must note in their data dirs; empty for 0
  * @param stamp of the reports that the leader has, and that the next heartbeat may leave out
+ * @param findings what the leader holds against the node's data dirs; empty from releases below
+ *     level 6
  */
 public record HeartbeatReply(
         String leader,
@@ -21,7 +25,8 @@ public record HeartbeatReply(
         long mapVersion,
         Map<String, Long> lastSeenMs,
         OptionalInt requiredLevel,
-        Optional<Long> stamp) {
+        Optional<Long> stamp,
+        Optional<List<Finding>> findings) {
     public HeartbeatReply {
         Objects.requireNonNull(leader, "leader");
         Objects.requireNonNull(leaderHttpAddress, "leaderHttpAddress");
@@ -37,7 +42,8 @@ public record HeartbeatReply(
                         mapVersion,
                         earlier.lastSeenMs,
                         requiredLevel,
-                        stamp)
+                        stamp,
+                        findings)
                 : this;
     }
 }

@@ -8,6 +8,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.Salvage;
+import io.mirach.server.probation.ProbationReport;
 import io.mirach.server.store.space.Room;
 import java.util.List;
 import java.util.Objects;
@@ -46,13 +47,15 @@ public record NodeHeartbeat(
      * @param awaitsMap whether it serves nothing yet, since its map is from before its start
      * @param disks all its data dirs, whether they serve or not
      * @param maxReplicas of placement groups, that its memory holds
+     * @param probation empty from releases below level 6
      */
     public record Run(
             long id,
             List<Outvoted> outvoted,
             boolean awaitsMap,
             List<DiskReport> disks,
-            OptionalInt maxReplicas) {
+            OptionalInt maxReplicas,
+            Optional<ProbationReport> probation) {
         public Run {
             outvoted = List.copyOf(outvoted);
             disks = List.copyOf(Objects.requireNonNullElse(disks, List.of()));
@@ -67,10 +70,9 @@ public record NodeHeartbeat(
                 node, dirs, replicas, backfills, levels, reports, Optional.of(own));
     }
 
-    /** A group that was handed to it would stand still. One that elected it is left alone. */
-    boolean isTooEarlyToLead() {
-        return run.filter(Run::awaitsMap).isPresent()
-                && replicas.stream().noneMatch(r -> r.status().role() == ReplicaStatus.Role.LEADER);
+    /** Empty from releases below level 6. */
+    Optional<ProbationReport> probation() {
+        return run.flatMap(Run::probation);
     }
 
     /** Empty from releases below level 4. */
@@ -79,8 +81,24 @@ public record NodeHeartbeat(
     }
 
     public NodeHeartbeat withDisks(List<DiskReport> disks) {
-        Run own = run.orElseGet(() -> new Run(0, List.of(), false, List.of(), OptionalInt.empty()));
-        return with(new Run(own.id(), own.outvoted(), own.awaitsMap(), disks, own.maxReplicas()));
+        Run own =
+                run.orElseGet(
+                        () ->
+                                new Run(
+                                        0,
+                                        List.of(),
+                                        false,
+                                        List.of(),
+                                        OptionalInt.empty(),
+                                        Optional.empty()));
+        return with(
+                new Run(
+                        own.id(),
+                        own.outvoted(),
+                        own.awaitsMap(),
+                        disks,
+                        own.maxReplicas(),
+                        own.probation()));
     }
 
     /** How many replicas of placement groups the node can hold; empty if it does not tell. */
@@ -306,7 +324,7 @@ public record NodeHeartbeat(
      * @param doneBlocks of this round
      * @param totalBlocks of this round
      * @param mixed whether it is partly overwritten; empty from releases below level 4
-     * @param problem why its last attempt failed
+     * @param problem why its last attempt failed; during a round, why it cannot finish
      */
     public record Backfill(
             UUID dataDir,

@@ -58,15 +58,14 @@ public final class NodeObservations {
     private final Map<ClusterSight.Held, Long> madeAnew = new HashMap<>();
     private final Map<UUID, Long> configurations = new HashMap<>();
     private final HeardReplicas replicas = new HeardReplicas();
-    private final SlowDisks slowDisks = new SlowDisks();
     private final StillReplicas still = new StillReplicas();
     private final TwinNodes twins = new TwinNodes();
-    private final CutOffNodes cutOff = new CutOffNodes();
     // By data dirs with their addresses: two processes may say to be the same node.
     private final Map<List<DataDir>, Long> heardAt = new HashMap<>();
     private final Map<String, Moved> moved = new HashMap<>();
     private final GatewayRuns gatewayRuns;
     private final HeardDisks disks;
+    private final HeardRanks ranks;
     private long leadingSinceNanos;
 
     /**
@@ -77,6 +76,7 @@ public final class NodeObservations {
         this.nodeCount = nodeCount;
         this.gatewayRuns = new GatewayRuns(nanoTime);
         this.disks = new HeardDisks(nanoTime);
+        this.ranks = new HeardRanks(nanoTime);
         this.leadingSinceNanos = nanoTime.getAsLong();
     }
 
@@ -90,11 +90,10 @@ public final class NodeObservations {
         suspects.clear();
         madeAnew.clear();
         configurations.clear();
-        slowDisks.clear();
+        ranks.clear();
         disks.clear();
         still.clear();
         twins.clear();
-        cutOff.clear();
         heardAt.clear();
         moved.clear();
         leadingSinceNanos = nanoTime.getAsLong();
@@ -128,7 +127,7 @@ public final class NodeObservations {
         nodes.put(heartbeat.node().name(), new Heard(heartbeat, now));
         heardAt.put(heartbeat.node().dataDirs(), now);
         replicas.heard(heartbeat.node().name(), heartbeat.replicas());
-        slowDisks.heard(heartbeat.dirs(), now);
+        ranks.heard(heartbeat);
         disks.heard(heartbeat);
         notifyAll();
         for (NodeHeartbeat.ReplicaReport report : heartbeat.replicas()) {
@@ -162,8 +161,8 @@ public final class NodeObservations {
         return twins;
     }
 
-    public CutOffNodes cutOffNodes() {
-        return cutOff;
+    public HeardRanks ranks() {
+        return ranks;
     }
 
     /**
@@ -189,11 +188,6 @@ public final class NodeObservations {
      */
     public synchronized void configured(UUID raftGroupId, long index) {
         configurations.merge(raftGroupId, index, Math::max);
-    }
-
-    /** The data dirs whose disks are much slower than the others', or were a moment ago. */
-    public synchronized Set<UUID> slowDisks() {
-        return slowDisks.slow(nanoTime.getAsLong());
     }
 
     synchronized boolean isOutdated(ReplicaStatus leader) {
@@ -225,22 +219,6 @@ public final class NodeObservations {
 
     public synchronized void heardGateway(RegisterGateway told) {
         gateways.put(told.gateway().name(), new HeardGateway(told, nanoTime.getAsLong()));
-        List<String> unreachable =
-                told.stalls().stream()
-                        .flatMap(
-                                stalls ->
-                                        nodes.values().stream()
-                                                .map(heard -> heard.heartbeat().node())
-                                                .filter(
-                                                        node ->
-                                                                stalls.unreachable()
-                                                                        .contains(
-                                                                                node
-                                                                                        .nativeAddress())))
-                        .map(StorageNode::name)
-                        .filter(this::isUp)
-                        .toList();
-        cutOff.heard(told.gateway().name(), unreachable, nanoTime.getAsLong());
     }
 
     public GatewayRuns gatewayRuns() {
@@ -322,7 +300,7 @@ public final class NodeObservations {
     /** One that a new leader has not heard yet is granted a full term. */
     public boolean isGatewayUp(String gateway) {
         OptionalLong seen = gatewayLastSeenMs(gateway);
-        return seen.orElseGet(this::gatheringMs) <= GATEWAY_DOWN_MS;
+        return seen.orElseGet(this::gatheringMs) <= GATEWAY_DOWN_MS || ranks.complains(gateway);
     }
 
     /**
@@ -381,6 +359,21 @@ public final class NodeObservations {
      */
     public Optional<ReplicaStatus> leader(UUID raftGroupId) {
         return leading(raftGroupId).map(NodeHeartbeat.ReplicaReport::status);
+    }
+
+    /** A leader whose node is not heard, and whom a follower that is heard still follows. */
+    public synchronized Optional<UUID> unheardLeader(ClusterImage image, UUID raftGroupId) {
+        return replicas.of(raftGroupId).stream()
+                .filter(heard -> isUp(heard.node()))
+                .map(heard -> heard.report().status())
+                .max(Comparator.comparingLong(ReplicaStatus::term))
+                .filter(status -> status.role() == ReplicaStatus.Role.FOLLOWER)
+                .flatMap(ReplicaStatus::leader)
+                .filter(
+                        dir ->
+                                image.nodeOfDataDir(dir)
+                                        .filter(node -> !isUp(node.name()))
+                                        .isPresent());
     }
 
     private synchronized Optional<NodeHeartbeat.ReplicaReport> leading(UUID raftGroupId) {
@@ -443,14 +436,6 @@ public final class NodeObservations {
                     disks.rooms(
                             heartbeat, level >= ClusterLevel.POOLS || image.layout().isPresent()));
         }
-        Set<UUID> unfit = new HashSet<>(slowDisks());
-        up.stream()
-                .flatMap(name -> of(name).stream())
-                .filter(NodeHeartbeat::isTooEarlyToLead)
-                .forEach(early -> early.node().dataDirs().forEach(dir -> unfit.add(dir.id())));
-        cutOff.shunned(nanoTime.getAsLong())
-                .map(image.nodes()::get)
-                .ifPresent(node -> node.dataDirs().forEach(dir -> unfit.add(dir.id())));
         return new ClusterSight(
                 views,
                 view(image, image.metaGroupId(), image.metaReplicas()),
@@ -459,7 +444,7 @@ public final class NodeObservations {
                 arrived,
                 held,
                 rooms,
-                unfit,
+                ranks.ranks(),
                 disks.sight(image, rooms, replaceAfterMs, nowMs, level),
                 nowMs);
     }

@@ -1,6 +1,7 @@
 package io.mirach.server.cluster.observation;
 
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.probation.ProbationReport;
 import java.util.List;
 import java.util.Optional;
 
@@ -44,7 +45,8 @@ public final class ReportedReplicas {
     public synchronized boolean spare(NodeHeartbeat heartbeat, int nodes) {
         return ++beatsSinceAnswer < HeartbeatTimes.quietBeats(nodes)
                 && heartbeat.isShort()
-                && heartbeat.backfills().isEmpty();
+                && heartbeat.backfills().isEmpty()
+                && heartbeat.probation().filter(ProbationReport::hasNews).isEmpty();
     }
 
     /** Returns whether the heartbeat has counted. A short one does not at a new leader. */

@@ -1,87 +1,144 @@
 package io.mirach.server.cluster.observation;
 
-import static java.util.Objects.requireNonNull;
-
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.Arrays;
+import io.mirach.server.probation.Cause;
+import io.mirach.server.probation.Finding;
+import io.mirach.server.probation.Peers;
+import io.mirach.server.probation.ProbationReport.Reads;
+import io.mirach.server.probation.ProbationTerm;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
 
 /**
- * Which data dirs' disks are slow, by what heartbeats say: an fsync takes long there, and much
- * longer than on the others. One that was slow counts as slow for a while, so that leaders do not
- * come and go with it. Not thread-safe.
+ * Which disks are slow, by what heartbeats say: a sync or a read takes long there, and much longer
+ * than on the other disks of its device class. Not thread-safe.
  */
 final class SlowDisks {
-    static final long SLOW_MS = 100;
-    private static final long TIMES_THE_OTHERS = 5;
+    private static final long SLOW_SYNC_MS = 100;
+    private static final long ACTIVE_MS = 5_000;
     private static final long BEGIN_NANOS = TimeUnit.SECONDS.toNanos(3);
-    private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    private static final class Disk {
-        long syncMs;
-        // Both only if there are such times.
-        @Nullable Long aboveSince;
-        @Nullable Long lastSlow;
+    /**
+     * What is heard of one disk.
+     *
+     * @param syncMs 0 if it was not written
+     * @param reads empty from older releases
+     */
+    record Speed(UUID dataDir, String deviceClass, long syncMs, Optional<Reads> reads) {
+        long bytesPerSecond() {
+            return reads.map(Reads::bytesPerSecond).orElse(0L);
+        }
     }
 
-    private final Map<UUID, Disk> disks = new HashMap<>();
+    private static final class Disk {
+        final ProbationTerm term = new ProbationTerm();
+        Speed speed;
+        OptionalLong slowSinceNanos = OptionalLong.empty();
+        String evidence = "";
+        long evidenceNanos;
+
+        Disk(Speed speed) {
+            this.speed = speed;
+        }
+    }
+
+    private final Map<UUID, Disk> disks = new LinkedHashMap<>();
 
     void clear() {
         disks.clear();
     }
 
-    void heard(List<NodeHeartbeat.DirUsage> dirs, long nowNanos) {
-        dirs.forEach(
-                dir ->
-                        disks.computeIfAbsent(dir.dataDir(), id -> new Disk()).syncMs =
-                                dir.syncMs());
-        for (NodeHeartbeat.DirUsage dir : dirs) {
-            // The median takes a look at all disks, and a quick one needs none.
-            judge(
-                    requireNonNull(disks.get(dir.dataDir())),
-                    dir.syncMs() < SLOW_MS ? 0 : othersMs(dir.dataDir()),
-                    nowNanos);
-        }
+    void heard(List<Speed> speeds, long nowNanos) {
+        speeds.forEach(speed -> diskOf(speed).speed = speed);
+        speeds.forEach(speed -> judge(diskOf(speed), nowNanos));
     }
 
-    private static void judge(Disk disk, long othersMs, long nowNanos) {
-        if (disk.syncMs < Math.max(SLOW_MS, TIMES_THE_OTHERS * othersMs)) {
-            disk.aboveSince = null;
+    private Disk diskOf(Speed speed) {
+        return disks.computeIfAbsent(speed.dataDir(), id -> new Disk(speed));
+    }
+
+    private void judge(Disk disk, long nowNanos) {
+        Optional<String> evidence = slowSyncs(disk.speed).or(() -> slowReads(disk.speed));
+        if (evidence.isEmpty()) {
+            disk.slowSinceNanos = OptionalLong.empty();
             return;
         }
-        if (disk.aboveSince == null) {
-            disk.aboveSince = nowNanos;
-        }
-        if (nowNanos - disk.aboveSince >= BEGIN_NANOS) {
-            disk.lastSlow = nowNanos;
+        long sinceNanos = disk.slowSinceNanos.orElse(nowNanos);
+        disk.slowSinceNanos = OptionalLong.of(sinceNanos);
+        if (nowNanos - sinceNanos >= BEGIN_NANOS) {
+            disk.term.extend(nowNanos);
+            disk.evidence = evidence.get();
+            disk.evidenceNanos = nowNanos;
         }
     }
 
-    /** The lower median of the other disks that were written; 0 if there are none. */
-    private long othersMs(UUID dataDir) {
-        long[] others =
-                disks.entrySet().stream()
-                        .filter(disk -> !disk.getKey().equals(dataDir))
-                        .mapToLong(disk -> disk.getValue().syncMs)
-                        .filter(ms -> ms > 0)
-                        .sorted()
-                        .toArray();
-        return others.length == 0 ? 0 : others[(others.length - 1) / 2];
+    // The median takes a look at all disks, and a quick one needs none.
+    private Optional<String> slowSyncs(Speed speed) {
+        if (speed.syncMs() < SLOW_SYNC_MS) {
+            return Optional.empty();
+        }
+        long usual = Peers.usual(ofPeers(speed, Speed::syncMs).filter(ms -> ms > 0));
+        return Peers.isSlow(speed.syncMs(), usual, SLOW_SYNC_MS)
+                ? Optional.of(took("a write", speed.syncMs(), usual))
+                : Optional.empty();
     }
 
-    Set<UUID> slow(long nowNanos) {
-        Set<UUID> slow = new HashSet<>();
-        disks.forEach(
-                (dir, disk) -> {
-                    if (disk.lastSlow != null && nowNanos - disk.lastSlow < REST_NANOS) {
-                        slow.add(dir);
-                    }
-                });
-        return slow;
+    private Optional<String> slowReads(Speed speed) {
+        return slowReads(speed, Reads::ms, Reads.SLOW_MS)
+                .or(() -> slowReads(speed, Reads::pendingMs, Reads.HUNG_MS))
+                .filter(
+                        any ->
+                                !Peers.isBusy(
+                                        speed.bytesPerSecond(),
+                                        ofPeers(speed, Speed::bytesPerSecond)));
+    }
+
+    private Optional<String> slowReads(Speed speed, ToLongFunction<Reads> measure, long leastMs) {
+        ToLongFunction<Speed> msOf = disk -> disk.reads().map(measure::applyAsLong).orElse(-1L);
+        long own = msOf.applyAsLong(speed);
+        if (own < leastMs) {
+            return Optional.empty();
+        }
+        long[] others = ofPeers(speed, msOf).filter(ms -> ms >= 0).toArray();
+        long usual = Peers.upperMedian(Arrays.stream(others));
+        return others.length > 0 && Peers.isSlow(own, usual, leastMs)
+                ? Optional.of(took("a read", own, usual))
+                : Optional.empty();
+    }
+
+    private static String took(String what, long ms, long usualMs) {
+        return "took " + ms + " ms for " + what + ", and others " + usualMs + " ms";
+    }
+
+    private LongStream ofPeers(Speed speed, ToLongFunction<Speed> measure) {
+        return disks.values().stream()
+                .map(disk -> disk.speed)
+                .filter(peer -> !peer.dataDir().equals(speed.dataDir()))
+                .filter(peer -> peer.deviceClass().equals(speed.deviceClass()))
+                .mapToLong(measure);
+    }
+
+    Optional<Finding> against(UUID dataDir, long nowNanos) {
+        return Optional.ofNullable(disks.get(dataDir)).flatMap(disk -> finding(disk, nowNanos));
+    }
+
+    List<Finding> findings(long nowNanos) {
+        return disks.values().stream().flatMap(disk -> finding(disk, nowNanos).stream()).toList();
+    }
+
+    private static Optional<Finding> finding(Disk disk, long nowNanos) {
+        long leftMs = disk.term.leftMs(nowNanos);
+        long ageMs = TimeUnit.NANOSECONDS.toMillis(nowNanos - disk.evidenceNanos);
+        return leftMs == 0
+                ? Optional.empty()
+                : Optional.of(
+                        Finding.of(disk.speed.dataDir(), Cause.SLOW_DISK, disk.evidence, leftMs).activeFor(ACTIVE_MS - ageMs));
     }
 }

@@ -27,6 +27,9 @@ import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.probation.OwnDir;
+import io.mirach.server.probation.Rank;
+import io.mirach.server.probation.Ranks;
 import io.mirach.server.store.ChunkStores;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,6 +51,7 @@ public final class HostedGroups {
 
     private final UUID metaGroupId;
     private final Map<UUID, HostedDir> dirs = new ConcurrentHashMap<>();
+    private final Map<UUID, ProbedDisk> probed = new ConcurrentHashMap<>();
     private final ChunkService chunks;
     private final NodeRepairs repairs;
     private final LayerReaper reaper;
@@ -57,6 +61,7 @@ public final class HostedGroups {
     // Guarded by this.
     private Optional<ClusterImage> map = Optional.empty();
     private Optional<ClusterImage> addresses = Optional.empty();
+    private Ranks ranks = Ranks.ALL_SOUND;
 
     public HostedGroups(
             UUID metaGroupId,
@@ -74,6 +79,7 @@ public final class HostedGroups {
     /** A data dir begins to serve. */
     synchronized void add(HostedDir dir) {
         dirs.put(dir.id(), dir);
+        probed.put(dir.id(), new ProbedDisk(dir, this, () -> chunks.traffic(dir.id())));
         addresses.ifPresent(this::reach);
         serveWhatMayBe();
     }
@@ -81,6 +87,7 @@ public final class HostedGroups {
     /** A data dir gets no more requests. */
     synchronized void withdraw(HostedDir dir) {
         dirs.remove(dir.id());
+        probed.remove(dir.id());
         chunks.stopIf((dataDir, id, machine) -> dataDir.equals(dir.id()));
     }
 
@@ -118,8 +125,12 @@ public final class HostedGroups {
      */
     public List<NodeHeartbeat.ReplicaReport> reports() {
         List<CompletableFuture<List<NodeHeartbeat.ReplicaReport>>> asked =
-                dirs.values().stream().map(dir -> dir.reports().at(() -> reports(dir))).toList();
+                dirs.values().stream().map(this::lookAt).toList();
         return asked.stream().flatMap(answer -> Scheduler.join(answer).stream()).toList();
+    }
+
+    CompletableFuture<List<NodeHeartbeat.ReplicaReport>> lookAt(HostedDir dir) {
+        return dir.reports().at(() -> reports(dir));
     }
 
     private List<NodeHeartbeat.ReplicaReport> reports(HostedDir dir) {
@@ -317,11 +328,32 @@ public final class HostedGroups {
             for (Replica replica : group.replicaSet().holders()) {
                 HostedDir dir = dirs.get(replica.dataDir());
                 if (dir != null) {
-                    dir.host().standLast(group.raftGroupId(), Proofs.of(group).unproven(dir.id()));
+                    standLast(dir, group);
                     serve(dir, group.id(), group.raftGroupId());
                 }
             }
         }
+    }
+
+    private void standLast(HostedDir dir, PlacementGroup group) {
+        dir.host()
+                .standLast(
+                        group.raftGroupId(),
+                        Proofs.of(group).unproven(dir.id())
+                                || ranks.of(dir.id(), Optional.of(group.id())) != Rank.SOUND);
+    }
+
+    /** A data dir's replicas stand last in elections while it is on probation. */
+    synchronized void rank(HostedDir dir, Ranks now) {
+        ranks = now;
+        dir.host().standLast(metaGroupId, now.of(dir.id(), Optional.empty()) != Rank.SOUND);
+        map.ifPresent(
+                image -> image.placementGroups().values().forEach(group -> standLast(dir, group)));
+    }
+
+    /** The data dirs that serve, each the same object until it is opened again. */
+    public List<? extends OwnDir> probedDirs() {
+        return List.copyOf(probed.values());
     }
 
     public synchronized void serve(UUID dataDir, PlacementGroupId id, UUID raftGroupId) {
@@ -386,49 +418,6 @@ public final class HostedGroups {
 
     public CompletableFuture<Void> transfer(UUID dataDir, UUID raftGroupId, UUID to) {
         return log(dataDir, raftGroupId).transferLeadership(to);
-    }
-
-    /**
-     * Hands every leadership to the follower that is furthest, if possible a proven one. Completes,
-     * never with a failure, when that is done or cannot be.
-     */
-    public CompletableFuture<Void> handOver() {
-        List<CompletableFuture<Void>> handed = new ArrayList<>();
-        for (HostedDir dir : dirs.values()) {
-            for (UUID group : dir.host().groups()) {
-                dir.host()
-                        .log(group)
-                        .ifPresent(
-                                log ->
-                                        handed.add(
-                                                CompletableFuture.completedFuture(log)
-                                                        .thenComposeAsync(
-                                                                this::handOver, dir.looking())));
-            }
-        }
-        return CompletableFuture.allOf(handed.toArray(CompletableFuture[]::new));
-    }
-
-    private CompletableFuture<Void> handOver(ReplicatedLog<?> log) {
-        ReplicaStatus status = log.status();
-        Proofs proofs;
-        synchronized (this) {
-            proofs = servedByMap.proofs(status.groupId());
-        }
-        return status.successor(peer -> !proofs.unproven(peer))
-                .or(status::successor)
-                .map(log::transferLeadership)
-                .orElseGet(() -> CompletableFuture.completedFuture(null))
-                .handle(
-                        (done, failure) -> {
-                            if (failure != null) {
-                                LOG.info(
-                                        "leadership of {} stays: {}",
-                                        status.groupId(),
-                                        failure.getMessage());
-                            }
-                            return null;
-                        });
     }
 
     private ReplicatedLog<?> log(UUID dataDir, UUID raftGroupId) {

@@ -9,6 +9,9 @@ import io.mirach.protocol.MirachException;
 import io.mirach.raft.DurableFiles;
 import io.mirach.raft.ratis.RatisHost;
 import io.mirach.server.store.OfflineReclaim;
+import io.mirach.server.store.direct.DirectFile;
+import io.mirach.server.store.direct.DirectFiles;
+import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.space.FileStores;
 import java.io.File;
 import java.io.IOException;
@@ -274,6 +277,25 @@ public final class NodeDir implements AutoCloseable {
     void probe() throws IOException {
         lock.write(ByteBuffer.allocate(1), 0);
         lock.force(false);
+    }
+
+    /**
+     * Reads the first bytes of a dir's identity from the device, if its file system allows that.
+     * Errors are left to {@link #probe}.
+     */
+    static Runnable uncachedRead(Path path) {
+        DirectFiles disk = new DirectFiles();
+        return () -> {
+            try (DirectFile file = disk.open(path.resolve(IDENTITY_FILE))) {
+                if (file == null) {
+                    idAt(path);
+                    return;
+                }
+                ReadBatch batch = new ReadBatch();
+                batch.add(file, 0, ByteBuffer.allocate(1));
+                batch.run();
+            }
+        };
     }
 
     /** Whether a folder has nothing but what a new file system has, or {@link #open} leaves. */

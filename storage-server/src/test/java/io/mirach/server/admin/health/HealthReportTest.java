@@ -333,6 +333,7 @@ class HealthReportTest extends HeardCluster {
 
     @Test
     void groupsWithoutLeaderAreAnErrorAndComeFirst() {
+        firstLeads = false;
         heard(2, 0, false);
         heard(3, 0, false);
         StatusView status = status();

@@ -99,7 +99,7 @@ abstract class HeardCluster {
                                 ? ReplicaStatus.Role.FOLLOWER
                                 : ReplicaStatus.Role.LEADER,
                         term,
-                        Optional.of(MetaFixtures.dir(1)),
+                        Optional.of(MetaFixtures.dir(1)).filter(leader -> firstLeads),
                         position,
                         position,
                         100_000,

@@ -8,6 +8,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.protocol.cluster.Complaint;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.Stalls;
 import io.mirach.raft.LogPosition;
@@ -25,6 +26,11 @@ import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.PlacementDriver;
+import io.mirach.server.probation.Cause;
+import io.mirach.server.probation.Finding;
+import io.mirach.server.probation.ProbationReport;
+import io.mirach.server.probation.Rank;
+import io.mirach.server.probation.Ranks;
 import io.mirach.server.telemetry.NodeMetrics;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -57,7 +63,8 @@ class ProgressHealthTest {
     private Optional<Stalls> stalls = Optional.empty();
 
     private static NodeHeartbeat.Run run(long id, NodeHeartbeat.Outvoted... outvoted) {
-        return new NodeHeartbeat.Run(id, List.of(outvoted), false, List.of(), OptionalInt.empty());
+        return new NodeHeartbeat.Run(
+                id, List.of(outvoted), false, List.of(), OptionalInt.empty(), Optional.empty());
     }
 
     private NodeHeartbeat heartbeat(int number) {
@@ -201,28 +208,51 @@ class ProgressHealthTest {
         assertThat(status().reasons())
                 .extracting(StatusView.Reason::detail)
                 .contains("requests of gateway gw have waited 17 s for pg1, led by node-1");
-        assertThat(sight().slow()).isEmpty();
+        assertThat(sight().ranks()).isEqualTo(Ranks.ALL_SOUND);
     }
 
     @Test
-    void oneNodeThatAGatewayCannotReachLeadsNothingUntilAWhileAfter() {
-        stalls =
-                Optional.of(
-                        new Stalls(
-                                List.of(),
-                                List.of(node(1).nativeAddress(), node(2).nativeAddress())));
-        pass(9);
-        assertThat(problems()).isEmpty();
-        pass(100);
-        assertThat(problems()).containsOnly("NODE_UNREACHABLE");
+    void aGroupWhoseLeaderIsNotHeardButFollowedIsServed() {
+        for (int second = 0; second < 10; second++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            seen.heard(heartbeat(2));
+            seen.heard(heartbeat(3));
+        }
+
+        assertThat(status().pgs().degraded()).isEqualTo(1);
+        assertThat(status().reasons())
+                .filteredOn(reason -> reason.code().equals("PG_NO_LEADER"))
+                .allSatisfy(reason -> assertThat(reason.detail()).startsWith("the meta group has"));
+    }
+
+    @Test
+    void aNodeThatAGatewayCannotReachIsNamedAndLeadsNoMetaGroup() {
+        pass(1);
+        seen.ranks().heard(new Complaint("gw", List.of(node(1).nativeAddress())), IMAGE);
+
+        assertThat(problems()).containsExactly("NODE_UNREACHABLE");
+        assertThat(sight().ranks().of(dir(1), Optional.empty())).isEqualTo(Rank.SLOW);
+    }
+
+    @Test
+    void aSuspectIsNamedWithTheEvidence() {
+        pass(2);
+        Finding slow = Finding.of(dir(1), Cause.SLOW_ANSWERS, "answered in 48 ms", 30_000);
+        for (int prober : List.of(2, 3)) {
+            seen.heard(
+                    TestRecords.reporting(
+                            heartbeat(prober),
+                            new ProbationReport(60_000, List.of(), List.of(slow), List.of())));
+        }
+
+        assertThat(status().reasons())
+                .filteredOn(reason -> reason.code().equals("NODE_SUSPECT"))
+                .singleElement()
+                .satisfies(
+                        reason ->
+                                assertThat(reason.detail())
+                                        .startsWith("node node-1 answered in 48 ms."));
         assertThat(PlacementDriver.plan(IMAGE, sight()))
                 .hasAtLeastOneElementOfType(GroupStep.MoveLeader.class);
-
-        stalls = Optional.empty();
-        pass(59);
-        assertThat(problems()).isEmpty();
-        assertThat(sight().slow()).containsExactly(dir(1));
-        pass(1);
-        assertThat(sight().slow()).isEmpty();
     }
 }

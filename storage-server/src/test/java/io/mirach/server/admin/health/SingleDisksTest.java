@@ -165,7 +165,12 @@ class SingleDisksTest {
                 TestRecords.heartbeat(node, usage, replicas, List.of())
                         .with(
                                 new NodeHeartbeat.Run(
-                                        1, List.of(), false, disks, OptionalInt.of(maxReplicas))));
+                                        1,
+                                        List.of(),
+                                        false,
+                                        disks,
+                                        OptionalInt.of(maxReplicas),
+                                        Optional.empty())));
     }
 
     /** Node 1 leads, and the target of a move has caught up. */

@@ -85,19 +85,30 @@ class NodeObservationsTest {
     }
 
     @Test
-    void nodeThatStillAwaitsTheMapIsGivenNoLeaders() {
+    void olderNodeThatStillAwaitsTheMapIsOnProbation() {
         NodeHeartbeat beat =
                 TestRecords.heartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of());
         seen.heard(
                 beat.with(
-                        new NodeHeartbeat.Run(1, List.of(), true, List.of(), OptionalInt.empty())));
-        assertThat(sight(0, 0).slow()).containsExactly(MetaFixtures.dir(2));
+                        new NodeHeartbeat.Run(
+                                1,
+                                List.of(),
+                                true,
+                                List.of(),
+                                OptionalInt.empty(),
+                                Optional.empty())));
+        assertThat(sight(0, 0).ranks().byDataDir()).containsOnlyKeys(MetaFixtures.dir(2));
 
         seen.heard(
                 beat.with(
                         new NodeHeartbeat.Run(
-                                1, List.of(), false, List.of(), OptionalInt.empty())));
-        assertThat(sight(0, 0).slow()).isEmpty();
+                                1,
+                                List.of(),
+                                false,
+                                List.of(),
+                                OptionalInt.empty(),
+                                Optional.empty())));
+        assertThat(sight(0, 0).ranks().byDataDir()).isEmpty();
     }
 
     @Test

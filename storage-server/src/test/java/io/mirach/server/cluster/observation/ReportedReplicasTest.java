@@ -27,7 +27,8 @@ class ReportedReplicasTest {
     }
 
     private static HeartbeatReply reply(Optional<Long> stamp) {
-        return new HeartbeatReply("node-2", "", 1, Map.of(), OptionalInt.empty(), stamp);
+        return new HeartbeatReply(
+                "node-2", "", 1, Map.of(), OptionalInt.empty(), stamp, Optional.empty());
     }
 
     @Test

@@ -2,11 +2,12 @@ package io.mirach.server.cluster.observation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.MetaFixtures;
-import io.mirach.server.store.space.Room;
+import io.mirach.server.probation.Finding;
+import io.mirach.server.probation.ProbationReport.Reads;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -18,19 +19,39 @@ class SlowDisksTest {
     private void heard(long... syncMs) {
         nowNanos += TimeUnit.SECONDS.toNanos(1);
         for (int i = 0; i < syncMs.length; i++) {
-            disks.heard(
-                    List.of(
-                            TestRecords.dirUsage(
-                                    MetaFixtures.dir(i + 1),
-                                    "/" + i,
-                                    1,
-                                    1,
-                                    OptionalLong.empty(),
-                                    1,
-                                    Room.AMPLE,
-                                    syncMs[i])),
-                    nowNanos);
+            hear(new SlowDisks.Speed(MetaFixtures.dir(i + 1), "ssd", syncMs[i], Optional.empty()));
         }
+    }
+
+    private void hear(SlowDisks.Speed speed) {
+        disks.heard(List.of(speed), nowNanos);
+    }
+
+    /** Five seconds pass, in which the first disk reads so, and two others in a millisecond. */
+    private void reads(String deviceClass, long ms, long bytesPerSecond) {
+        for (int second = 0; second < 5; second++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            hear(reading(2, "ssd", 1, 10 << 20));
+            hear(reading(3, "ssd", 1, 10 << 20));
+            hear(reading(4, "hdd", 30, 10 << 20));
+            hear(reading(1, deviceClass, ms, bytesPerSecond));
+        }
+    }
+
+    private static SlowDisks.Speed reading(int number, String deviceClass, long ms, long rate) {
+        UUID dir = MetaFixtures.dir(number);
+        return new SlowDisks.Speed(dir, deviceClass, 1, Optional.of(new Reads(dir, ms, 0, rate)));
+    }
+
+    @Test
+    void slowReadsCountWithinADeviceClassAndUnlessTheDiskIsBusy() {
+        reads("hdd", 40, 10 << 20);
+        reads("ssd", 40, 20 << 20);
+        assertThat(disks.against(MetaFixtures.dir(1), nowNanos)).isEmpty();
+
+        reads("ssd", 40, 10 << 20);
+        assertThat(disks.against(MetaFixtures.dir(1), nowNanos).map(Finding::evidence))
+                .contains("took 40 ms for a read, and others 1 ms");
     }
 
     private void heardFor(int seconds, long... syncMs) {
@@ -40,18 +61,19 @@ class SlowDisksTest {
     }
 
     private void requireSlow(Integer... numbers) {
-        assertThat(disks.slow(nowNanos))
+        assertThat(disks.findings(nowNanos))
+                .extracting(Finding::dataDir)
                 .containsExactlyInAnyOrderElementsOf(
                         List.of(numbers).stream().map(MetaFixtures::dir).toList());
     }
 
     @Test
-    void slowAfterAFewSecondsAndForAMinuteAfterTheLast() {
+    void slowAfterAFewSecondsAndForHalfAMinuteAfterTheLast() {
         heardFor(3, 400, 1, 2);
         requireSlow();
         heard(400, 1, 2);
         requireSlow(1);
-        heardFor(59, 1, 1, 2);
+        heardFor(29, 1, 1, 2);
         requireSlow(1);
         heard(1, 1, 2);
         requireSlow();
@@ -76,6 +98,25 @@ class SlowDisksTest {
     void whereAllAreSlowNoneIs() {
         heardFor(5, 400, 300, 500);
         requireSlow();
+    }
+
+    @Test
+    void aReadThatHangsCountsUnlessReadsQueueEverywhere() {
+        readsPend(2_000, 100, 900);
+        requireSlow();
+        readsPend(2_000, 0, 30);
+        requireSlow(1);
+    }
+
+    private void readsPend(long... pendingMs) {
+        for (int second = 0; second < 5; second++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            for (int i = pendingMs.length - 1; i >= 0; i--) {
+                UUID dir = MetaFixtures.dir(i + 1);
+                Reads reads = new Reads(dir, 1, pendingMs[i], 0);
+                hear(new SlowDisks.Speed(dir, "ssd", 1, Optional.of(reads)));
+            }
+        }
     }
 
     @Test

@@ -95,6 +95,10 @@ public final class FakeGroup {
         return members;
     }
 
+    public Optional<UUID> leader() {
+        return Optional.ofNullable(leader).filter(FakeLog::leads).map(log -> log.host.peerId());
+    }
+
     /** The last entry of the group that this one succeeded. */
     public long baseIndex() {
         return base.index();

@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** The replicas of one data dir, during one life of its node. */
@@ -44,7 +45,8 @@ final class FakeHost implements RaftHost {
     private final UUID id;
     private final RaftHost.StateMachines machines;
     private final RaftHost.FailureListener failures;
-    private final SimulatedThread thread;
+    final SimulatedThread thread;
+    Optional<UnaryOperator<byte[]>> exchanges = Optional.empty();
     private final Map<UUID, FakeLog<?>> logs = new TreeMap<>();
     private boolean abandoned;
 
@@ -301,6 +303,16 @@ final class FakeHost implements RaftHost {
     @Override
     public void standLast(UUID groupId, boolean last) {
         Optional.ofNullable(logs.get(groupId)).ifPresent(log -> log.standsLast = last);
+    }
+
+    @Override
+    public CompletableFuture<Optional<byte[]>> exchange(UUID peer, byte[] message) {
+        return raft.exchange(this, peer, message);
+    }
+
+    @Override
+    public void answerExchanges(UnaryOperator<byte[]> answer) {
+        exchanges = Optional.of(answer);
     }
 
     @Override

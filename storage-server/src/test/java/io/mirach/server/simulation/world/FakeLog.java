@@ -468,8 +468,9 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     }
 
     @Override
-    public void slowWrites(long bytesPerSecond) {
+    public boolean slowWrites(long bytesPerSecond) {
         // The guests never outrun a copy.
+        return true;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.mirach.server.simulation.world;
 
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
@@ -12,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** All replicated logs of a world. They outlast the processes that serve them. */
 public final class FakeRaft {
@@ -23,6 +27,8 @@ public final class FakeRaft {
         default void proposedPastExhaustedDisk(
                 ReplicatedStateMachine<?> machine, ByteBuf command) {}
     }
+
+    private static final long SILENCE_SECONDS = 3;
 
     final World world;
     final Network network;
@@ -47,6 +53,39 @@ public final class FakeRaft {
         FakeHost host = new FakeHost(this, config, disk, machines, leases, failures, backfills);
         hosts.put(config.peerId(), host);
         return host;
+    }
+
+    CompletableFuture<Optional<byte[]>> exchange(FakeHost from, UUID peer, byte[] message) {
+        CompletableFuture<Optional<byte[]>> answer = new CompletableFuture<>();
+        FakeHost to = hosts.get(peer);
+        if (to != null && to.isOpen() && network.connects(from.process, to.process)) {
+            world.after(
+                    network.latencyNanos(from.process, to.process),
+                    () -> to.thread.offer(() -> answer(from, to, message, answer)));
+        }
+        return Scheduler.orTimeout(answer, SILENCE_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private void answer(
+            FakeHost from,
+            FakeHost to,
+            byte[] message,
+            CompletableFuture<Optional<byte[]>> answer) {
+        try {
+            to.exchanges
+                    .map(handler -> handler.apply(message))
+                    .ifPresent(
+                            bytes ->
+                                    world.after(
+                                            network.latencyNanos(),
+                                            () ->
+                                                    from.thread.offer(
+                                                            () ->
+                                                                    answer.complete(
+                                                                            Optional.of(bytes)))));
+        } catch (MirachException closed) {
+            // It times out.
+        }
     }
 
     public Optional<FakeGroup> group(UUID id) {

@@ -30,6 +30,7 @@ public final class Network {
     // How long a real connection takes to notice that its peer is silent.
     private static final long SILENCE_NANOS =
             TransportConfig.DEFAULT.pingAfter().plus(TransportConfig.DEFAULT.deadAfter()).toNanos();
+    private static final long SLOW_NANOS = 60 * World.MS;
     private static final long LATEST_NANOS = 20 * World.SECOND;
 
     /** A node's handlers, for callers of a generation of the meta group. */
@@ -42,6 +43,8 @@ public final class Network {
     private final World world;
     private final Map<String, Listener> listeners = new HashMap<>();
     private final Map<Set<String>, Long> cutUntilNanos = new HashMap<>();
+    private Optional<String> muted = Optional.empty();
+    private Optional<String> slowed = Optional.empty();
     private double faultRate;
     private long lastLateNanos;
 
@@ -58,6 +61,27 @@ public final class Network {
         if (!one.equals(other)) {
             cutUntilNanos.put(Set.of(one, other), world.now() + nanos);
         }
+    }
+
+    /** Loses what one process sends by the native protocol. It still receives, and replicates. */
+    public void mute(Optional<String> process) {
+        muted = process;
+    }
+
+    /** Delays all requests to one process, and all that it asks. */
+    public void slowDown(Optional<String> process) {
+        slowed = process;
+    }
+
+    private boolean loses(SimulatedProcess from, SimulatedProcess to) {
+        return isCut(from, to) || (!from.equals(to) && muted.equals(Optional.of(from.name())));
+    }
+
+    long latencyNanos(SimulatedProcess from, SimulatedProcess to) {
+        boolean slow =
+                slowed.filter(name -> name.equals(from.name()) != name.equals(to.name()))
+                        .isPresent();
+        return latencyNanos() + (slow ? SLOW_NANOS : 0);
     }
 
     /** Whether all cuts have healed, and all late requests have arrived. */
@@ -157,11 +181,11 @@ public final class Network {
                 return;
             }
             failAfter(timeoutNanos, ErrorCode.TIMEOUT);
-            if (isCut(from.process(), to.loop.process()) || strikes()) {
+            if (loses(from.process(), to.loop.process()) || strikes()) {
                 breakOff();
                 return;
             }
-            world.after(latencyNanos(), () -> deliver(true));
+            world.after(latencyNanos(from.process(), to.loop.process()), () -> deliver(true));
             world.after(SILENCE_NANOS, this::watch);
             // Orders to groups are few, and their late copies do the most harm.
             if (world.chance(opcode == Opcode.GROUP_ORDER ? 5 * faultRate : faultRate)) {
@@ -234,7 +258,7 @@ public final class Network {
             if (!awaited) {
                 return;
             }
-            if (isCut(from.process(), to.loop.process()) || strikes()) {
+            if (loses(to.loop.process(), from.process()) || strikes()) {
                 breakOff();
                 return;
             }

@@ -314,7 +314,7 @@ public final class ClusterNode {
      * Has its disk fail from now on, if {@link DiskErrors} are possible.
      *
      * @param operations see {@link DiskErrors#order}
-     * @param part of its data dir: {@code raft} or {@code store}
+     * @param part of its data dir: {@code raft} or {@code store}; empty for all of it
      */
     public void breakDisk(String operations, String part) {
         equipment.diskErrors().order(diskOrder(), operations, dataDir().resolve(part));

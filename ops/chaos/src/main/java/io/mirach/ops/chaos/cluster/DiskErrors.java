@@ -62,7 +62,7 @@ public final class DiskErrors {
      * Has calls on files below a folder fail from now on.
      *
      * @param operations some of r (read), w (write) and s (sync); or d and a number: syncs only
-     *     take so many milliseconds longer; or D and a number: writes do so too
+     *     take so many milliseconds longer; or D and a number: writes do so too; or h: reads hang
      */
     void order(Path file, String operations, Path folder) {
         try {

@@ -74,6 +74,11 @@ public final class LoopbackNetwork implements Network {
     }
 
     @Override
+    public void cutFromClients(int node) {
+        cut(node, node, Plane.NATIVE);
+    }
+
+    @Override
     public void heal() {}
 
     @Override

@@ -193,6 +193,11 @@ public final class NamespaceNetwork implements Network {
     }
 
     @Override
+    public void cutFromClients(int node) {
+        cut(node, HOST, Plane.NATIVE);
+    }
+
+    @Override
     public void heal() {
         for (Cut cut : cuts) {
             route("del", cut);

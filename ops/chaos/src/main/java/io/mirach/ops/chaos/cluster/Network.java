@@ -35,6 +35,9 @@ public interface Network extends AutoCloseable {
     /** Loses all packets from one node to another, which may still send in the other direction. */
     void cut(int from, int to, Plane plane);
 
+    /** Loses all packets from a node to this process's machine, where the clients are. */
+    void cutFromClients(int node);
+
     /** Why links can be neither lossy nor slow here; empty if they can. */
     Optional<String> cannotDegrade();
 

@@ -60,6 +60,11 @@ public interface Fault {
         return false;
     }
 
+    /** A write that waits so long fails the run, as a wrong byte does. */
+    default Optional<Duration> longestWait() {
+        return Optional.empty();
+    }
+
     /**
      * Breaks something, and repairs it before it returns; that the cluster is well again it need
      * not wait for.

@@ -5,12 +5,17 @@ import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** All faults, by name. */
 public final class Faults {
     private Faults() {}
 
     public static List<Fault> all() {
+        return Stream.concat(passing().stream(), HalfWorkingNode.all().stream()).toList();
+    }
+
+    private static List<Fault> passing() {
         return List.of(
                 KillNodes.leader(),
                 KillNodes.majority(),

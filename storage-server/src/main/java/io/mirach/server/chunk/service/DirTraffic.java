@@ -1,0 +1,42 @@
+package io.mirach.server.chunk.service;
+
+import io.mirach.protocol.scheduler.Scheduler;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What clients ask of one data dir, so that a busy disk is not taken for a slow one. Thread-safe.
+ */
+@NullMarked
+public final class DirTraffic {
+    private record Read(CompletableFuture<?> answer, long begunNanos) {}
+
+    private final LongAdder bytes = new LongAdder();
+    // One read at a time is watched. If many hang, that one soon does too.
+    private volatile Read watched = new Read(CompletableFuture.completedFuture(true), 0);
+
+    void wrote(int length) {
+        bytes.add(length);
+    }
+
+    void reads(long length, CompletableFuture<?> answer) {
+        bytes.add(length);
+        if (!answer.isDone() && watched.answer().isDone()) {
+            watched = new Read(answer, Scheduler.nanoTime());
+        }
+    }
+
+    public long bytes() {
+        return bytes.sum();
+    }
+
+    /** For how long some unanswered read has waited for the disk; zero if none is known. */
+    public Duration pendingRead() {
+        Read read = watched;
+        return read.answer().isDone()
+                ? Duration.ZERO
+                : Duration.ofNanos(Scheduler.nanoTime() - read.begunNanos());
+    }
+}

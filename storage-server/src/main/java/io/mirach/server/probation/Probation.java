@@ -1,0 +1,243 @@
+package io.mirach.server.probation;
+
+import io.mirach.client.transport.NodeRequests;
+import io.mirach.model.ClusterImage;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.probation.ProbeMessages.Answer;
+import io.mirach.server.probation.ProbeMessages.Probe;
+import io.mirach.server.transport.RequestHandler;
+import io.netty.buffer.Unpooled;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One node's part: it probes its peers, answers their probes, and has its own data dirs give up
+ * leadership while findings count against them. Thread-safe; never blocks.
+ */
+public final class Probation {
+    private static final Logger LOG = LoggerFactory.getLogger(Probation.class);
+
+    private static final long STARTING_MS = 5_000;
+
+    /**
+     * What it sees of its node.
+     *
+     * @param awaitsMap whether the node serves no blocks yet
+     */
+    public record Node(
+            String name,
+            Supplier<Collection<? extends OwnDir>> dirs,
+            Supplier<ClusterImage> image,
+            BooleanSupplier awaitsMap) {}
+
+    private final Node node;
+    private final ScheduledExecutorService thread;
+    private final Prober prober;
+    private final long begunNanos = Scheduler.nanoTime();
+    // Replaced as a whole: by the thread, and once that has stopped.
+    private volatile Map<UUID, ServingDir> dirs = Map.of();
+    private volatile boolean awaitsMap = true;
+    private volatile boolean leaderKnowsRanks = true;
+
+    // Guarded by this.
+    private final HeardFindings ofProbers = new HeardFindings();
+    private final HeardFindings ofLeaders = new HeardFindings();
+
+    // Confined to the thread.
+    private Optional<ClusterImage> aimedBy = Optional.empty();
+
+    /**
+     * @param connections for probes alone
+     */
+    public Probation(Node node, NodeRequests connections, ScheduledExecutorService thread) {
+        this.node = node;
+        this.thread = thread;
+        this.prober =
+                new Prober(
+                        node.name(),
+                        ProbeChannel.of(
+                                connections,
+                                () ->
+                                        dirs.values().stream()
+                                                .findFirst()
+                                                .map(own -> own.dir.host())),
+                        Scheduler::nanoTime,
+                        new SplittableRandom(Scheduler.random().nextLong()),
+                        this::bytesPerSecond,
+                        this::isMaintained);
+    }
+
+    /** Runs until the thread is shut down. */
+    public void start() {
+        Scheduler.executeUnlessStopped(thread, this::tick);
+    }
+
+    private void tick() {
+        long pauseMs = 1_000;
+        try {
+            followDirs();
+            followMap();
+            act();
+            pauseMs = prober.tick();
+        } catch (RuntimeException e) {
+            LOG.error("A round of probes failed", e);
+        }
+        Scheduler.scheduleUnlessStopped(thread, this::tick, pauseMs, TimeUnit.MILLISECONDS);
+    }
+
+    private void followDirs() {
+        Map<UUID, ServingDir> serving = new LinkedHashMap<>();
+        for (OwnDir dir : node.dirs().get()) {
+            ServingDir known = dirs.get(dir.id());
+            if (known == null || !known.dir.equals(dir)) {
+                known = new ServingDir(dir);
+                dir.host().answerExchanges(this::answer);
+            }
+            known.measure();
+            serving.put(dir.id(), known);
+        }
+        dirs = serving;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Most versions of the map keep these parts.
+    private void followMap() {
+        ClusterImage image = node.image().get();
+        if (aimedBy.filter(
+                        before ->
+                                before.nodes() == image.nodes()
+                                        && before.placementGroups() == image.placementGroups()
+                                        && before.metaReplicas() == image.metaReplicas())
+                .isEmpty()) {
+            aimedBy = Optional.of(image);
+            prober.aimAt(Probers.targetsOf(node.name(), image));
+        }
+    }
+
+    private void act() {
+        awaitsMap = node.awaitsMap().getAsBoolean();
+        Ranks ranks = Ranks.of(findings());
+        for (ServingDir own : dirs.values()) {
+            own.rank(ranks);
+            // An older planner would hand the groups back.
+            if (leaderKnowsRanks && !ranks.against(own.dir.id()).isEmpty()) {
+                own.handOver(() -> new HandOvers(own.dir, node.image().get(), ranks, false, own.offers).run());
+            }
+        }
+    }
+
+    /** Hands over all groups, after the thread has stopped. Completes, never with a failure. */
+    public CompletableFuture<Void> leave() {
+        // Otherwise it would answer on one network for longer, and look cut off from the other.
+        dirs = Map.of();
+        return CompletableFuture.allOf(
+                node.dirs().get().stream()
+                        .map(
+                                dir ->
+                                        new HandOvers(
+                                                        dir,
+                                                        node.image().get(),
+                                                        Ranks.ALL_SOUND,
+                                                        true, new RecentOffers())
+                                                .run())
+                        .toArray(CompletableFuture[]::new));
+    }
+
+    private synchronized List<Finding> findings() {
+        long now = Scheduler.nanoTime();
+        List<Finding> all = new ArrayList<>(ofProbers.seconded(now));
+        all.addAll(ofLeaders.all(now));
+        if (awaitsMap) {
+            dirs.keySet()
+                    .forEach(
+                            id ->
+                                    all.add(
+                                            Finding.of(
+                                                    id,
+                                                    Cause.STARTING,
+                                                    "serves nothing yet",
+                                                    STARTING_MS)));
+        }
+        return all;
+    }
+
+    /**
+     * The meta leader has answered a heartbeat.
+     *
+     * @param findings what it holds against this node's dirs; empty from an older release
+     */
+    public void heardLeader(String leader, Optional<List<Finding>> findings) {
+        leaderKnowsRanks = findings.isPresent();
+        heard(ofLeaders, leader, findings.orElse(List.of()));
+    }
+
+    private void heard(HeardFindings from, String source, List<Finding> findings) {
+        synchronized (this) {
+            from.heard(source, findings, Scheduler.nanoTime());
+        }
+        if (!findings.isEmpty() || awaitsMap) {
+            Scheduler.executeUnlessStopped(thread, this::act);
+        }
+    }
+
+    public ProbationReport report() {
+        awaitsMap = node.awaitsMap().getAsBoolean();
+        return new ProbationReport(
+                Duration.ofNanos(Scheduler.nanoTime() - begunNanos).toMillis(),
+                findings(),
+                prober.verdicts(),
+                dirs.values().stream().map(ServingDir::reads).toList());
+    }
+
+    public Map<Opcode, RequestHandler> handlers() {
+        return Map.of(
+                Opcode.PROBE,
+                (caller, body) ->
+                        CompletableFuture.completedFuture(
+                                Unpooled.wrappedBuffer(answer(ProbeChannel.take(body)))));
+    }
+
+    private byte[] answer(byte[] message) {
+        Probe probe = ProbeMessages.decode(message, Probe.class);
+        ServingDir own = dirs.get(probe.dataDir());
+        if (own == null) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_NODE, "this node serves no data dir " + probe.dataDir());
+        }
+        heard(ofProbers, probe.from(), probe.verdicts());
+        return ProbeMessages.encode(
+                new Answer(
+                        own.run,
+                        own.ageMs(),
+                        Ranks.of(findings()).against(probe.dataDir()),
+                        own.isDoubted(probe.doubts()),
+                        bytesPerSecond()),
+                message.length);
+    }
+
+    private long bytesPerSecond() {
+        return dirs.values().stream().mapToLong(own -> own.reads().bytesPerSecond()).sum();
+    }
+
+    private boolean isMaintained(String name) {
+        return Optional.ofNullable(node.image().get().nodes().get(name))
+                .filter(known -> known.duty().inMaintenance(Scheduler.wallTimeMs()))
+                .isPresent();
+    }
+}

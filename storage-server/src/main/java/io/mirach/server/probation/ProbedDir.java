@@ -1,0 +1,230 @@
+package io.mirach.server.probation;
+
+import io.mirach.server.probation.ProbeMessages.Answer;
+import io.mirach.server.probation.ProbePath.Network;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** What one prober has seen of one data dir, and its verdict. Not thread-safe. */
+final class ProbedDir {
+    private static final long SLOW_NANOS = Duration.ofMillis(10).toNanos();
+    // Few samples of a busy machine differ fivefold by chance, but not for long.
+    private static final long SLOW_FOR_NANOS = Duration.ofSeconds(3).toNanos();
+    private static final long SILENT_NANOS = Duration.ofSeconds(2).toNanos();
+    // Until then a process loads and compiles its code.
+    private static final long YOUNG_MS = 30_000;
+    // So long a suspicion waits for a second prober's.
+    private static final long SUSPECTED_MS = 5_000;
+    private static final long DOUBTED_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private record Evidence(Cause cause, String text, long atNanos) {}
+
+    private record Delay(ProbePath path, boolean large, long nanos, long usualNanos) {
+        @Override
+        public String toString() {
+            return String.format(
+                    Locale.ROOT,
+                    "answered probes of %s in %.0f ms on %s, and others in %.1f ms",
+                    large ? "128 KiB" : "10 KB",
+                    nanos / 1e6,
+                    path.address,
+                    usualNanos / 1e6);
+        }
+    }
+
+    final Probers.Target target;
+    private final List<ProbePath> paths;
+    private final ProbationTerm faults = new ProbationTerm();
+    private final ProbationTerm restarts = new ProbationTerm();
+    private Optional<Answer> last = Optional.empty();
+    private Optional<Evidence> evidence = Optional.empty();
+    private Optional<Evidence> silence = Optional.empty();
+    private OptionalLong restartedNanos = OptionalLong.empty();
+    private OptionalLong slowSinceNanos = OptionalLong.empty();
+    private OptionalLong doubtedNanos = OptionalLong.empty();
+
+    ProbedDir(Probers.Target target) {
+        this.target = target;
+        this.paths =
+                List.of(
+                        new ProbePath(Network.CLIENT, target.nativeAddress(), target.distant()),
+                        new ProbePath(Network.REPLICATION, target.raftAddress(), target.distant()));
+    }
+
+    ProbePath path(Network network) {
+        return paths.get(network == Network.CLIENT ? 0 : 1);
+    }
+
+    /**
+     * @param maintained whether its node is in maintenance, so that it may restart or be away
+     */
+    void answered(Answer answer, boolean maintained, long nowNanos) {
+        if (last.filter(before -> before.run() != answer.run()).isPresent()) {
+            restarted(maintained, nowNanos);
+        }
+        last = Optional.of(answer);
+    }
+
+    /** It runs an older release now, so its silence was a restart. */
+    void refused() {
+        last = Optional.empty();
+    }
+
+    /** One restart in an hour is ordinary, as in an upgrade. It also explains a silence. */
+    private void restarted(boolean maintained, long nowNanos) {
+        silence = Optional.empty();
+        paths.forEach(ProbePath::forgetTimes);
+        if (!maintained) {
+            if (isWithin(restartedNanos, ProbationTerm.FORGOTTEN_AFTER.toNanos(), nowNanos)) {
+                restarts.extend(nowNanos);
+            }
+            restartedNanos = OptionalLong.of(nowNanos);
+        }
+    }
+
+    boolean isYoung() {
+        return last.map(answer -> answer.ageMs() < YOUNG_MS).orElse(true);
+    }
+
+    long bytesPerSecond() {
+        return last.map(Answer::bytesPerSecond).orElse(0L);
+    }
+
+    boolean isDoubtedHere(long nowNanos) {
+        return isWithin(doubtedNanos, DOUBTED_NANOS, nowNanos);
+    }
+
+    boolean isDoubted(long nowNanos) {
+        return isDoubtedHere(nowNanos)
+                || (last.filter(Answer::doubted).isPresent() && silence.isEmpty());
+    }
+
+    private static boolean isWithin(OptionalLong atNanos, long spanNanos, long nowNanos) {
+        return atNanos.isPresent() && nowNanos - atNanos.getAsLong() < spanNanos;
+    }
+
+    /**
+     * @param peers the dirs of other nodes that this prober probes
+     */
+    void judge(List<ProbedDir> peers, long nowNanos) {
+        boolean overdue =
+                silence.isEmpty() && paths.stream().anyMatch(path -> path.isOverdue(nowNanos));
+        if (overdue || !delays(peers, times -> times.roughNanos(nowNanos), nowNanos).isEmpty()) {
+            doubtedNanos = OptionalLong.of(nowNanos);
+        }
+        List<ProbePath> silent =
+                paths.stream().filter(path -> silentNanos(path, peers) >= SILENT_NANOS).toList();
+        if (!silent.isEmpty()) {
+            silence = Optional.of(silence(silent.get(0), peers, nowNanos));
+            return;
+        }
+        // A silence ends with an answer, not when the peers fall silent too.
+        if (silence.isPresent()
+                && paths.stream().anyMatch(p -> p.silentNanos(nowNanos) >= SILENT_NANOS)) {
+            return;
+        }
+        if (silence.isPresent() && !isYoung()) {
+            evidence = Optional.of(new Evidence(Cause.WAS_SILENT, silence.get().text(), nowNanos));
+            // Alone, this verdict does nothing; and the dir cannot have confirmed it.
+            faults.extend(nowNanos);
+        }
+        silence = Optional.empty();
+        List<Delay> delays = delays(peers, times -> times.meanNanos(nowNanos), nowNanos);
+        slowSinceNanos =
+                delays.isEmpty()
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(slowSinceNanos.orElse(nowNanos));
+        if (slowSinceNanos.isPresent() && !isWithin(slowSinceNanos, SLOW_FOR_NANOS, nowNanos)) {
+            suspect(delays.get(0).toString(), nowNanos);
+        }
+    }
+
+    /** Counts only while a peer answers on that network. Otherwise this prober may be the fault. */
+    private static long silentNanos(ProbePath path, List<ProbedDir> peers) {
+        return peers.stream()
+                .flatMapToLong(peer -> peer.path(path.network).answeredNanos().stream())
+                .map(path::silentNanos)
+                .max()
+                .orElse(0);
+    }
+
+    private Evidence silence(ProbePath path, List<ProbedDir> peers, long nowNanos) {
+        ProbePath other = paths.get(1 - paths.indexOf(path));
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(silentNanos(path, peers));
+        boolean otherAnswers =
+                other.answeredNanos().stream()
+                                .anyMatch(at -> path.silentNanos(at) >= SILENT_NANOS / 2)
+                        && other.silentNanos(nowNanos) < SILENT_NANOS;
+        return otherAnswers && !isYoung()
+                ? new Evidence(
+                        Cause.CUT_OFF,
+                        "gave no answer on %s for %d s, though it answered on %s"
+                                .formatted(path.address, seconds, other.address),
+                        nowNanos)
+                : new Evidence(Cause.ABSENT, "gave no answer for " + seconds + " s", nowNanos);
+    }
+
+    /** Where a measure of its round trips is much worse than its peers'. */
+    private List<Delay> delays(
+            List<ProbedDir> peers, Function<ProbeTimes, OptionalLong> measure, long nowNanos) {
+        List<Delay> delays = new ArrayList<>();
+        for (ProbePath path : paths) {
+            for (boolean large : List.of(false, true)) {
+                long own = measure.apply(path.times(large)).orElse(0);
+                if (own < SLOW_NANOS) {
+                    continue;
+                }
+                long[] others =
+                        peers.stream()
+                                .map(peer -> peer.path(path.network).times(large))
+                                .filter(times -> measure.apply(times).isPresent())
+                                // With their worst samples, which excuse this dir's too.
+                                .flatMapToLong(times -> times.roughNanos(nowNanos).stream())
+                                .toArray();
+                long usual = Peers.usual(Arrays.stream(others));
+                if (others.length > 0 && Peers.isSlow(own, usual, SLOW_NANOS)) {
+                    delays.add(new Delay(path, large, own, usual));
+                }
+            }
+        }
+        return delays;
+    }
+
+    /** Terms that one prober gave for chance delays would grow, and in the end meet another's. */
+    private void suspect(String text, long nowNanos) {
+        evidence = Optional.of(new Evidence(Cause.SLOW_ANSWERS, text, nowNanos));
+        if (last.stream()
+                .flatMap(answer -> answer.findings().stream())
+                .anyMatch(finding -> finding.cause().isSuspicion())) {
+            faults.extend(nowNanos);
+        }
+    }
+
+    Optional<Finding> verdict(long nowNanos) {
+        if (silence.isPresent()) {
+            return silence.map(seen -> finding(seen.cause(), seen.text(), SUSPECTED_MS));
+        }
+        if (evidence.isPresent()) {
+            long ageMs = TimeUnit.NANOSECONDS.toMillis(nowNanos - evidence.get().atNanos());
+            long leftMs = Math.max(faults.leftMs(nowNanos), SUSPECTED_MS - ageMs);
+            if (leftMs > 0) {
+                return evidence.map(seen -> finding(seen.cause(), seen.text(), leftMs))
+                        .map(finding -> finding.activeFor(SUSPECTED_MS - ageMs));
+            }
+        }
+        return Optional.of(restarts.leftMs(nowNanos))
+                .filter(leftMs -> leftMs > 0)
+                .map(leftMs -> finding(Cause.RESTARTED, "has restarted repeatedly", leftMs));
+    }
+
+    private Finding finding(Cause cause, String text, long leftMs) {
+        return Finding.of(target.dataDir(), cause, text, leftMs);
+    }
+}

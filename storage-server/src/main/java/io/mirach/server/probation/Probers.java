@@ -1,0 +1,76 @@
+package io.mirach.server.probation;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.DataDir;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
+import io.mirach.model.StorageNode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Who probes whom. Of the nodes that share groups with a data dir, the three whose names follow its
+ * own node's probe it. So each node probes about as many dirs as it has, times three. Pure.
+ */
+final class Probers {
+    private static final int PER_DATA_DIR = 3;
+
+    /**
+     * @param distant whether it is in another zone than the prober
+     */
+    record Target(
+            UUID dataDir, String node, String nativeAddress, String raftAddress, boolean distant) {}
+
+    private Probers() {}
+
+    static List<Target> targetsOf(String prober, ClusterImage image) {
+        StorageNode self = image.nodes().get(prober);
+        if (self == null) {
+            return List.of();
+        }
+        Map<UUID, NavigableSet<String>> sharers = new HashMap<>();
+        Stream.concat(
+                        Stream.of(image.metaReplicas()),
+                        image.placementGroups().values().stream().map(PlacementGroup::replicaSet))
+                .map(ReplicaSet::replicas)
+                .forEach(replicas -> note(replicas, sharers));
+        List<Target> targets = new ArrayList<>();
+        for (StorageNode node : image.nodes().values()) {
+            for (DataDir dir : node.dataDirs()) {
+                NavigableSet<String> nodes = sharers.get(dir.id());
+                if (nodes != null && following(node.name(), nodes).anyMatch(prober::equals)) {
+                    targets.add(
+                            new Target(
+                                    dir.id(),
+                                    node.name(),
+                                    node.nativeAddress(),
+                                    dir.raftAddress(),
+                                    !node.zone().equals(self.zone())));
+                }
+            }
+        }
+        targets.sort(Comparator.comparing(Target::node).thenComparing(Target::dataDir));
+        return targets;
+    }
+
+    private static void note(List<Replica> replicas, Map<UUID, NavigableSet<String>> sharers) {
+        for (Replica replica : replicas) {
+            NavigableSet<String> nodes =
+                    sharers.computeIfAbsent(replica.dataDir(), dir -> new TreeSet<>());
+            replicas.forEach(other -> nodes.add(other.node()));
+        }
+    }
+
+    private static Stream<String> following(String node, NavigableSet<String> nodes) {
+        return Stream.concat(nodes.tailSet(node, false).stream(), nodes.headSet(node).stream())
+                .limit(PER_DATA_DIR);
+    }
+}

@@ -1,0 +1,202 @@
+package io.mirach.server.probation;
+
+import java.util.Optional;
+import java.util.UUID;
+import static io.mirach.server.probation.ProbingNodes.LOST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.server.probation.ProbePath.Network;
+import io.mirach.server.probation.ProbingNodes.Wire;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Faults are at node 0. */
+class ProberTest {
+    private static final double QUICK_MS = 0.3;
+
+    private final long seed = Long.getLong("mirach.seed", 1);
+    private ProbingNodes cluster;
+
+    @BeforeEach
+    void probeForAWhile() {
+        cluster = new ProbingNodes(seed, false);
+        cluster.pass(20);
+    }
+
+    private void fault(Wire onItsPaths) {
+        cluster.wire =
+                (from, to, network, bytes) ->
+                        from == 0 || to == 0
+                                ? onItsPaths.millis(from, to, network, bytes)
+                                : QUICK_MS;
+    }
+
+    private void heal() {
+        fault((from, to, network, bytes) -> QUICK_MS);
+    }
+
+    private void assertConvictedWithin(int seconds, Cause cause) {
+        assertThat(cluster.within(seconds, now -> now.causes(0).contains(cause))).isTrue();
+        assertThat(
+                        cluster.within(
+                                60,
+                                now ->
+                                        now.causes(0).isEmpty()
+                                                || !now.causes(1).isEmpty()
+                                                || !now.causes(2).isEmpty()))
+                .as("it is released, or another node is convicted")
+                .isFalse();
+    }
+
+    private void assertNobodyIsSuspected(int seconds) {
+        assertThat(cluster.within(seconds, ProbingNodes::anyIsOnProbation)).isFalse();
+    }
+
+    private double secondsUntilRelease() {
+        assertThat(cluster.within(10, ProbingNodes::anyIsOnProbation)).isTrue();
+        double begun = cluster.seconds();
+        assertThat(cluster.within(1000, now -> !now.anyIsOnProbation())).isTrue();
+        return cluster.seconds() - begun;
+    }
+
+    private void beSilent(int seconds) {
+        fault((from, to, network, bytes) -> LOST);
+        cluster.pass(seconds);
+        heal();
+    }
+
+    @Test
+    void aNodeWithoutTheClientNetworkHearsOfItOnTheOther() {
+        fault((from, to, network, bytes) -> network == Network.CLIENT ? LOST : QUICK_MS);
+        assertConvictedWithin(7, Cause.CUT_OFF);
+        assertThat(cluster.nodes.get(0).findings().get(0).evidence())
+                .matches("gave no answer on client-0 for \\d+ s, though it answered on raft-0");
+    }
+
+    @Test
+    void anIdleLinkOfAHundredMegabitsIsFound() {
+        fault((from, to, network, bytes) -> QUICK_MS + 2 * 8 * bytes / 1e5);
+        assertConvictedWithin(25, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
+    void aLinkThatLosesAFifthOfTheProbesPacketsIsFound() {
+        fault((from, to, network, bytes) -> cluster.random.nextInt(5) == 0 ? 200 : QUICK_MS);
+        assertConvictedWithin(20, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
+    void oneBadPathConvictsNobody() {
+        fault((from, to, network, bytes) -> from == 1 || to == 1 ? LOST : QUICK_MS);
+        assertNobodyIsSuspected(60);
+    }
+
+    @Test
+    void aPauseEveryHalfMinuteIsNoFault() {
+        for (int pause = 0; pause < 10; pause++) {
+            double end = cluster.seconds() + 1.5;
+            fault(
+                    (from, to, network, bytes) ->
+                            Math.max(QUICK_MS, 1000 * (end - cluster.seconds())));
+            assertNobodyIsSuspected(30);
+        }
+    }
+
+    @Test
+    void whereAllAreOverloadedNobodyIsSuspected() {
+        cluster.wire = (from, to, network, bytes) -> cluster.random.nextExponential() * 40;
+        assertNobodyIsSuspected(300);
+    }
+
+    @Test
+    void aNodeWithAHotGroupIsBusyAndNotSlow() {
+        cluster.nodes.forEach(
+                node -> node.bytesPerSecond = node.number == 0 ? 200 << 20 : 100 << 20);
+        fault((from, to, network, bytes) -> 50);
+        assertNobodyIsSuspected(60);
+
+        fault((from, to, network, bytes) -> network == Network.CLIENT ? LOST : 50);
+        assertConvictedWithin(7, Cause.CUT_OFF);
+    }
+
+    @Test
+    void aDistantZoneIsNotSlowUntilItGetsSlower() {
+        cluster = new ProbingNodes(seed, true);
+        fault((from, to, network, bytes) -> 15 + bytes / 5e3);
+        assertNobodyIsSuspected(120);
+
+        fault((from, to, network, bytes) -> 60 + bytes / 5e3);
+        assertConvictedWithin(10, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
+    void anOlderReleaseGivesNoEvidence() {
+        cluster.nodes.get(0).older = true;
+        fault((from, to, network, bytes) -> 50);
+        cluster.pass(60);
+        assertThat(cluster.nodes.get(1).prober.verdicts()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatGoesBackToAnOlderReleaseWasNotSilent() {
+        beSilent(8);
+        cluster.nodes.get(0).older = true;
+        cluster.pass(8);
+        assertThat(cluster.nodes.get(1).prober.verdicts()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatServesOutItsTermRanksAboveOneWhoseFaultGoesOn() {
+        fault((from, to, network, bytes) -> 50);
+        assertConvictedWithin(25, Cause.SLOW_ANSWERS);
+        assertThat(rank()).isEqualTo(Rank.SLOW);
+        heal();
+        cluster.pass(20);
+        assertThat(rank()).isEqualTo(Rank.RETURNING);
+    }
+
+    private Rank rank() {
+        return Ranks.of(cluster.nodes.get(0).findings()).of(new UUID(0, 0), Optional.empty());
+    }
+
+    @Test
+    void eachRelapseDoublesTheTerm() {
+        for (int term : List.of(30, 60)) {
+            beSilent(6);
+            assertThat(secondsUntilRelease()).isBetween(term - 4.0, term + 4.0);
+            cluster.pass(10);
+        }
+    }
+
+    @Test
+    void aNodeThatComesAndGoesStaysOnProbation() {
+        beSilent(5);
+        cluster.pass(15);
+        for (int time = 0; time < 5; time++) {
+            beSilent(5);
+            assertThat(cluster.within(15, now -> now.causes(0).isEmpty())).isFalse();
+        }
+    }
+
+    @Test
+    void oneRestartIsFreeAndSoAreThoseInMaintenance() {
+        ProbingNodes.Node node = cluster.nodes.get(0);
+        for (boolean maintained : List.of(false, true, true, false)) {
+            node.maintained = maintained;
+            beSilent(8);
+            node.restart();
+            cluster.pass(10);
+            assertThat(cluster.causes(0))
+                    .isEqualTo(node.run < 4 ? List.of() : List.of(Cause.RESTARTED));
+        }
+    }
+
+    @Test
+    void idleProbesOfADiskTakeLessThanAMegabit() {
+        cluster.sentBytes = 0;
+        cluster.pass(300);
+        // There and back, and with a third prober.
+        assertThat(cluster.sentBytes * 8.0 * 2 * 3 / 2 / 3 / 300).isLessThan(1e6);
+    }
+}
