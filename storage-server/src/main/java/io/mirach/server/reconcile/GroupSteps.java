@@ -5,6 +5,8 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.GroupRecovery;
 import io.mirach.model.PlacementGroup;
+import io.mirach.model.Proof;
+import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
@@ -28,11 +30,13 @@ import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -40,11 +44,16 @@ import java.util.stream.Collectors;
 public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>> {
     private static final Duration NODE_ORDER_TIMEOUT = Duration.ofSeconds(30);
 
+    /** A learner that was created outside that configuration, and has not joined yet. */
+    private record Joining(UUID dataDir, ReplicaOrder.MembersChanged without) {}
+
     private final Supplier<ClusterImage> image;
     private final MetaGroup meta;
     private final NodeConnections connections;
     private final NodeObservations observations;
     private final Certification certification;
+    // By Raft group.
+    private final Map<UUID, Joining> joining = new ConcurrentHashMap<>();
 
     public GroupSteps(
             Supplier<ClusterImage> image,
@@ -173,29 +182,56 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
         List<ReplicaOrder.Member> learners =
                 members(without(step.members().learners(), step.dataDir()));
         List<ReplicaOrder.Member> withSelf = new ArrayList<>(learners);
-        ReplicaOrder.Member self = member(step.dataDir());
-        withSelf.add(self);
+        withSelf.add(member(step.dataDir()));
         return change(leader, group, expected, voters, learners)
-                .thenCompose(changed -> discardSpoiled(step, changed).thenApply(done -> changed))
                 .thenCompose(
                         changed ->
-                                orderNode(
-                                        step.dataDir(),
-                                        Opcode.CREATE_LEARNER,
-                                        new ReplicaOrder.CreateLearner(
-                                                step.dataDir(),
-                                                step.group().placementGroup(),
-                                                group,
-                                                voters,
-                                                self,
-                                                changed)))
+                                isStillJoining(step, changed)
+                                        ? CompletableFuture.completedFuture(null)
+                                        : createLearner(step, voters, changed))
+                .thenCompose(created -> change(leader, group, ids(voters), voters, withSelf))
+                .thenAccept(joined -> joining.remove(group));
+    }
+
+    /**
+     * Whether an earlier attempt has created this learner and voided its proofs. A learner joins
+     * only when it has caught up, so the step is retried for as long as its copy runs or is stuck.
+     * Each retry would otherwise change the map.
+     */
+    private boolean isStillJoining(
+            GroupStep.RebuildReplica step, ReplicaOrder.MembersChanged without) {
+        UUID group = step.group().raftGroupId();
+        UUID dir = step.dataDir();
+        ClusterImage current = image.get();
+        return new Joining(dir, without).equals(joining.get(group))
+                && !step.members().lost().contains(dir)
+                && !step.members().spoiled().contains(dir)
+                && observations.replica(replica(current, dir), group).isPresent()
+                && step.group()
+                        .placementGroup()
+                        .map(current.placementGroups()::get)
+                        .filter(pg -> Proofs.of(pg).all().contains(Proof.ofNewReplica(dir)))
+                        .isPresent();
+    }
+
+    private CompletableFuture<Void> createLearner(
+            GroupStep.RebuildReplica step,
+            List<ReplicaOrder.Member> voters,
+            ReplicaOrder.MembersChanged without) {
+        UUID group = step.group().raftGroupId();
+        UUID dir = step.dataDir();
+        ReplicaOrder.CreateLearner order =
+                new ReplicaOrder.CreateLearner(
+                        dir, step.group().placementGroup(), group, voters, member(dir), without);
+        joining.remove(group);
+        return discardSpoiled(step, without)
+                .thenCompose(discarded -> orderNode(dir, Opcode.CREATE_LEARNER, order))
                 .thenCompose(created -> voidProofs(step))
-                .thenCompose(
-                        voided -> {
-                            observations.madeAnew(group, step.dataDir());
-                            return change(leader, group, ids(voters), voters, withSelf);
-                        })
-                .thenAccept(done -> {});
+                .thenRun(
+                        () -> {
+                            observations.madeAnew(group, dir);
+                            joining.put(group, new Joining(dir, without));
+                        });
     }
 
     /** Between the two lives of a replica, when neither gets entries: no comparison spans both. */
