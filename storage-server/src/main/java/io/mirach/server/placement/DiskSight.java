@@ -11,7 +11,7 @@ import java.util.UUID;
  * @param out the data dirs that their nodes do not serve
  * @param lost those of them that have failed, or have stayed out for too long
  * @param maxReplicas of placement groups, by node; none from older releases
- * @param leastBytes by Raft group: what a copy had taken when it was given up for lack of space
+ * @param leastBytes by Raft group: what a copy needs, after one was cancelled for lack of space
  * @param liveBytes by Raft group: what it stores, once that is counted
  * @param stalled the replicas whose backfills have broken off
  * @param level of the cluster

@@ -148,7 +148,8 @@ final class HandOvers {
         Predicate<ReplicaStatus.Follower> unproven = follower -> proofs.unproven(follower.peer());
         Predicate<ReplicaStatus.Follower> lags =
                 follower -> replica.commitIndex() - follower.matchIndex() > CAUGHT_UP_ENTRIES;
-        Predicate<ReplicaStatus.Follower> offDuty = follower -> !takesLeaders(follower.peer()) || leaves(replica, follower.peer());
+        Predicate<ReplicaStatus.Follower> offDuty =
+                follower -> !takesLeaders(follower.peer()) || leaves(replica, follower.peer());
         Predicate<ReplicaStatus.Follower> noBetter =
                 follower -> !ranks.of(follower.peer(), id).isBetterThan(own.of(dir.id(), id));
         return replica.followers().stream()
@@ -172,9 +173,9 @@ final class HandOvers {
         return groupOf(replica)
                 .map(PlacementGroup::replicaSet)
                 .orElseGet(image::metaReplicas)
-                .move()
-                .filter(move -> move.from().dataDir().equals(dataDir))
-                .isPresent();
+                .target()
+                .stream()
+                .noneMatch(staying -> staying.dataDir().equals(dataDir));
     }
 
     private boolean takesLeaders(UUID dataDir) {

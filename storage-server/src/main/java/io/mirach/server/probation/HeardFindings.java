@@ -51,8 +51,7 @@ public final class HeardFindings {
             byDataDir.computeIfAbsent(finding.dataDir(), dir -> new ArrayList<>()).add(finding);
         }
         Comparator<Finding> mildestFirst =
-                Comparator.comparing(Finding::rank)
-                        .thenComparingLong(Finding::leftMs);
+                Comparator.comparing(Finding::rank).thenComparingLong(Finding::leftMs);
         return byDataDir.values().stream()
                 .flatMap(each -> each.stream().sorted(mildestFirst.reversed()).skip(1).limit(1))
                 .toList();

@@ -137,7 +137,10 @@ public final class Probation {
             own.rank(ranks);
             // An older planner would hand the groups back.
             if (leaderKnowsRanks && !ranks.against(own.dir.id()).isEmpty()) {
-                own.handOver(() -> new HandOvers(own.dir, node.image().get(), ranks, false, own.offers).run());
+                own.handOver(
+                        () ->
+                                new HandOvers(own.dir, node.image().get(), ranks, false, own.offers)
+                                        .run());
             }
         }
     }
@@ -154,7 +157,8 @@ public final class Probation {
                                                         dir,
                                                         node.image().get(),
                                                         Ranks.ALL_SOUND,
-                                                        true, new RecentOffers())
+                                                        true,
+                                                        new RecentOffers())
                                                 .run())
                         .toArray(CompletableFuture[]::new));
     }

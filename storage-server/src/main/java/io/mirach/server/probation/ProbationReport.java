@@ -32,6 +32,10 @@ public record ProbationReport(
     public boolean hasNews() {
         return !own.isEmpty()
                 || !verdicts.isEmpty()
-                || reads.stream().anyMatch(each -> each.ms() >= Reads.SLOW_MS || each.pendingMs() >= Reads.HUNG_MS);
+                || reads.stream()
+                        .anyMatch(
+                                each ->
+                                        each.ms() >= Reads.SLOW_MS
+                                                || each.pendingMs() >= Reads.HUNG_MS);
     }
 }

@@ -15,7 +15,6 @@ import io.mirach.server.cluster.VolumeHeads;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.history.LoadReport;
 import io.mirach.server.probation.Cause;
-import io.mirach.server.probation.Finding;
 import io.mirach.server.probation.Ranks;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.space.Garbage;

@@ -1,13 +1,13 @@
 package io.mirach.server.probation;
 
-import java.util.Optional;
-import java.util.UUID;
 import static io.mirach.server.probation.ProbingNodes.LOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.server.probation.ProbePath.Network;
 import io.mirach.server.probation.ProbingNodes.Wire;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

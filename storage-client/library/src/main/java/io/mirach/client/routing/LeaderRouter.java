@@ -8,7 +8,6 @@ import io.mirach.model.ReplicaSet;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
-import io.mirach.protocol.data.LeadsCodec;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;

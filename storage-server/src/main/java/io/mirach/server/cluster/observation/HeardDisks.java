@@ -8,6 +8,7 @@ import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
 import io.mirach.server.placement.SnapshotBudget;
+import io.mirach.server.store.space.FreeSpace;
 import io.mirach.server.store.space.Room;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,7 +32,23 @@ public final class HeardDisks {
     /** What the target of a move held when the move was first seen. */
     private record Begun(long version, long usedBytes) {}
 
-    private record GivenUp(long copiedBytes, long atNanos) {}
+    /**
+     * A copy that did not fit.
+     *
+     * @param unusableBytes what was free beyond the least reserve when its target refused writes
+     */
+    private record GivenUp(long copiedBytes, long unusableBytes, long atNanos) {
+        long leastBytes(long liveBytes) {
+            return Math.max(copiedBytes, liveBytes) + unusableBytes;
+        }
+
+        GivenUp followedBy(GivenUp next) {
+            return new GivenUp(
+                    Math.max(copiedBytes, next.copiedBytes),
+                    Math.max(unusableBytes, next.unusableBytes),
+                    next.atNanos);
+        }
+    }
 
     private final LongSupplier nanoTime;
     private final Map<UUID, Out> out = new HashMap<>();
@@ -205,7 +222,9 @@ public final class HeardDisks {
                     .ifPresent(target -> watch(group, target, level));
         }
         Map<UUID, Long> leastBytes = new HashMap<>();
-        givenUp.forEach((group, move) -> leastBytes.put(group, move.copiedBytes));
+        givenUp.forEach(
+                (group, move) ->
+                        leastBytes.put(group, move.leastBytes(liveBytes.getOrDefault(group, 0L))));
         return new DiskSight(
                 outInMap.keySet(),
                 lost,
@@ -224,10 +243,15 @@ public final class HeardDisks {
                         new Begun(group.replicaSet().version(), target.usedBytes()),
                         (before, now) -> before.version >= now.version ? before : now);
         if (target.isOverfull(level)) {
+            // The plan knows only the least reserve. A node adds its write buffers to that.
+            long reserveBytes = FreeSpace.leastReserveBytes(target.capacityBytes());
             givenUp.merge(
                     group.raftGroupId(),
-                    new GivenUp(target.usedBytes() - first.usedBytes, nanoTime.getAsLong()),
-                    (before, now) -> before.copiedBytes > now.copiedBytes ? before : now);
+                    new GivenUp(
+                            target.usedBytes() - first.usedBytes,
+                            target.low() ? Math.max(0, target.availableBytes() - reserveBytes) : 0,
+                            nanoTime.getAsLong()),
+                    GivenUp::followedBy);
         }
     }
 }

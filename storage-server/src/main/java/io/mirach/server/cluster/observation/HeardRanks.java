@@ -1,6 +1,5 @@
 package io.mirach.server.cluster.observation;
 
-import java.util.OptionalLong;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroupId;
@@ -18,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;

@@ -1,11 +1,11 @@
 package io.mirach.server.cluster.observation;
 
-import java.util.Arrays;
 import io.mirach.server.probation.Cause;
 import io.mirach.server.probation.Finding;
 import io.mirach.server.probation.Peers;
 import io.mirach.server.probation.ProbationReport.Reads;
 import io.mirach.server.probation.ProbationTerm;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -139,6 +139,7 @@ final class SlowDisks {
         return leftMs == 0
                 ? Optional.empty()
                 : Optional.of(
-                        Finding.of(disk.speed.dataDir(), Cause.SLOW_DISK, disk.evidence, leftMs).activeFor(ACTIVE_MS - ageMs));
+                        Finding.of(disk.speed.dataDir(), Cause.SLOW_DISK, disk.evidence, leftMs)
+                                .activeFor(ACTIVE_MS - ageMs));
     }
 }

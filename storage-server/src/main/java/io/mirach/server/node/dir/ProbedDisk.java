@@ -1,6 +1,5 @@
 package io.mirach.server.node.dir;
 
-import java.util.Collections;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.ReplicaStatus;
@@ -9,6 +8,7 @@ import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.probation.OwnDir;
 import io.mirach.server.probation.Ranks;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
