@@ -38,7 +38,12 @@ final class LeaderPlan {
     }
 
     private Optional<Step> move(GroupInSight group, LeaderView view) {
-        boolean leaderStays = mayLead(group, view, view.leader());
+        // What the meta leader holds against its own dir is lost if it moves before that dir has
+        // heard of it. The dir then hands over all its groups by itself.
+        boolean leaderStays =
+                group.group().placementGroup().isEmpty()
+                        ? isAble(group, view, view.leader())
+                        : mayLead(group, view, view.leader());
         if (leaderStays && rank(group, view.leader()) != Rank.SOUND) {
             return Optional.empty();
         }

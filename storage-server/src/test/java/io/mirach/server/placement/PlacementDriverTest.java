@@ -62,9 +62,14 @@ class PlacementDriverTest {
 
     /** All three nodes are up. */
     private static ClusterSight sight(Map<PlacementGroupId, LeaderView> leaders) {
+        return sight(leaders, Optional.empty());
+    }
+
+    private static ClusterSight sight(
+            Map<PlacementGroupId, LeaderView> leaders, Optional<LeaderView> meta) {
         return new ClusterSight(
                 leaders,
-                Optional.empty(),
+                meta,
                 Set.of("node-1", "node-2", "node-3"),
                 Set.of(),
                 Set.of(),
@@ -343,6 +348,13 @@ class PlacementDriverTest {
                         step -> assertThat(step.to()).isEqualTo(MetaFixtures.dir(3)));
         assertThat(plan(image(), Map.of(pg1, view(1, 60_000, 2)))).isEmpty();
         assertThat(plan(image(), Map.of(new PlacementGroupId(2), view(1, 60_000, 2, 3)))).isEmpty();
+    }
+
+    @Test
+    void theMetaGroupIsLeftToTheDirThatIsOnProbation() {
+        ranks = Ranks.of(List.of(Finding.of(dir(1), Cause.SLOW_DISK, "", 1)));
+        assertThat(WholePlan.of(image(), sight(Map.of(), Optional.of(view(1, 60_000, 2, 3)))))
+                .isEmpty();
     }
 
     @Test
