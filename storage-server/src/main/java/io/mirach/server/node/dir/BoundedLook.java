@@ -5,9 +5,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Looks at something that may wait for a disk, without waiting long itself. Thread-safe. */
 final class BoundedLook<T> {
+    private static final Logger LOG = LoggerFactory.getLogger(BoundedLook.class);
     private static final long LIMIT_MS = 1_000;
 
     private final Executor thread;
@@ -24,21 +27,27 @@ final class BoundedLook<T> {
     }
 
     /**
-     * What is there now; or what was last seen, if the look takes too long. No second look begins,
+     * What is there now; or what was last seen, if the look fails or takes too long. No second look begins,
      * and nobody waits again, while it lasts.
      */
     synchronized CompletableFuture<T> at(Supplier<T> subject) {
         if (look.isDone()) {
             look =
                     CompletableFuture.supplyAsync(
-                            () -> {
-                                last = subject.get();
-                                return last;
-                            },
-                            thread);
+() -> see(subject), thread);
             answer =
                     Scheduler.completeOnTimeout(look.copy(), last, LIMIT_MS, TimeUnit.MILLISECONDS);
         }
         return answer;
+    }
+
+    /** One disk's error must not cost the node its heartbeat. That disk's next probe fails it. */
+    private T see(Supplier<T> subject) {
+        try {
+            last = subject.get();
+        } catch (RuntimeException e) {
+            LOG.warn("cannot look at a disk, and tells what it last saw: {}", e.toString());
+        }
+        return last;
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -74,6 +75,17 @@ class DiskTest {
         assertThat(mountPoint).isEmptyDirectory();
         assertThat(disk.fault()).isPresent();
         disk.release().join();
+    }
+
+    @Test
+    void aLookThatFailsTellsWhatWasLastSeen() {
+        BoundedLook<String> look = new BoundedLook<>(Runnable::run, "old");
+        assertThat(
+                        look.at(
+                                () -> {
+                                    throw new UncheckedIOException(new IOException("EIO"));
+                                }))
+                .isCompletedWithValue("old");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.mirach.ops.chaos.fault;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.cluster.Network;
+import java.time.Duration;
 import java.util.Optional;
 
 /** A leader's network loses packets, or is slow; towards nodes and clients alike. */
@@ -36,6 +37,11 @@ final class BadLink implements Fault {
     @Override
     public Optional<String> unavailable(Cluster cluster) {
         return cluster.network().cannotDegrade();
+    }
+
+    @Override
+    public Optional<Duration> longestWait() {
+        return Optional.of(HalfWorkingNode.LONGEST_WAIT);
     }
 
     @Override

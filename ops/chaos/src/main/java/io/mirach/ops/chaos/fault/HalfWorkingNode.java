@@ -25,6 +25,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record HalfWorkingNode(String name, String description, String code, Trouble trouble)
         implements Fault {
+    static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
     private static final Duration NAMED_WITHIN = Duration.ofSeconds(30);
     // Longer than any write may wait.
     private static final Duration LASTS_AT_LEAST = Duration.ofSeconds(12);
@@ -97,7 +98,7 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
 
     @Override
     public Optional<Duration> longestWait() {
-        return Optional.of(Duration.ofSeconds(10));
+        return Optional.of(LONGEST_WAIT);
     }
 
     @Override
