@@ -4,7 +4,7 @@
 //
 // They fill the volumes guest-1 to guest-COUNT, print "filled", and wait for the file "go". Then they write, zero and
 // read at random until the file "stop" appears, and at last read everything. Any error or wrong byte gives exit code 1.
-// At the end they print each volume's longest wait, from the submission of a request to its reply.
+// They print each long wait with its time of day in UTC, and at the end each volume's longest. A wait begins at submission.
 #include <err.h>
 #include <libnbd.h>
 #include <pthread.h>
@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { BLOCK = 4096, WORDS = BLOCK / 8, MIB_BLOCKS = 256, MAX_DEPTH = 128 };
+enum { BLOCK = 4096, WORDS = BLOCK / 8, MIB_BLOCKS = 256, MAX_DEPTH = 128, LONG_S = 5 };
 enum kind { READ, WRITE, ZERO };
 
 struct request {
@@ -76,6 +76,13 @@ static int answered(void *argument, int *error) {
     struct request *request = argument;
     double wait_s = now_s() - request->sent_s;
     if (wait_s > request->guest->longest_s) request->guest->longest_s = wait_s;
+    if (wait_s >= LONG_S) {
+        char clock[9];
+        strftime(clock, sizeof clock, "%T", gmtime_r(&(time_t){time(NULL)}, &(struct tm){0}));
+        printf("%s %s waited %.1f s to %s %ju blocks from %ju\n", clock, request->guest->volume, wait_s,
+               request->kind == READ ? "read" : "change", (uintmax_t)request->blocks, (uintmax_t)request->first);
+        fflush(stdout);
+    }
     return 0;
 }
 

@@ -27,14 +27,12 @@ final class BoundedLook<T> {
     }
 
     /**
-     * What is there now; or what was last seen, if the look fails or takes too long. No second look begins,
-     * and nobody waits again, while it lasts.
+     * What is there now; or what was last seen, if the look fails or takes too long. No second look
+     * begins, and nobody waits again, while it lasts.
      */
     synchronized CompletableFuture<T> at(Supplier<T> subject) {
         if (look.isDone()) {
-            look =
-                    CompletableFuture.supplyAsync(
-() -> see(subject), thread);
+            look = CompletableFuture.supplyAsync(() -> see(subject), thread);
             answer =
                     Scheduler.completeOnTimeout(look.copy(), last, LIMIT_MS, TimeUnit.MILLISECONDS);
         }
