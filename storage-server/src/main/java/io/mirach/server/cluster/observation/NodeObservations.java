@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * What the meta leader hears of nodes and gateways: soft state, gathered anew by each leader.
@@ -361,13 +362,19 @@ public final class NodeObservations {
         return leading(raftGroupId).map(NodeHeartbeat.ReplicaReport::status);
     }
 
-    /** A leader whose node is not heard, and whom a follower that is heard still follows. */
+    /**
+     * A leader whose node is not heard, and whom a follower that is heard still follows. Another
+     * follower of that term may be cut off from it.
+     */
     public synchronized Optional<UUID> unheardLeader(ClusterImage image, UUID raftGroupId) {
+        Predicate<ReplicaStatus> follows =
+                status ->
+                        status.role() == ReplicaStatus.Role.FOLLOWER && status.leader().isPresent();
         return replicas.of(raftGroupId).stream()
                 .filter(heard -> isUp(heard.node()))
                 .map(heard -> heard.report().status())
-                .max(Comparator.comparingLong(ReplicaStatus::term))
-                .filter(status -> status.role() == ReplicaStatus.Role.FOLLOWER)
+                .max(Comparator.comparingLong(ReplicaStatus::term).thenComparing(follows::test))
+                .filter(follows)
                 .flatMap(ReplicaStatus::leader)
                 .filter(
                         dir ->

@@ -58,6 +58,7 @@ class ProgressHealthTest {
 
     // Of node 2; node 1 leads.
     private long applied = 100;
+    private Optional<UUID> followed = Optional.of(dir(1));
     private Optional<String> distrust = Optional.empty();
     private List<NodeHeartbeat.Run> runs = List.of(run(1));
     private Optional<Stalls> stalls = Optional.empty();
@@ -78,7 +79,7 @@ class ProgressHealthTest {
                         GROUP,
                         number == 1 ? ReplicaStatus.Role.LEADER : ReplicaStatus.Role.FOLLOWER,
                         1,
-                        Optional.of(dir(1)),
+                        number == 2 ? followed : Optional.of(dir(1)),
                         at,
                         at,
                         at.index(),
@@ -223,6 +224,16 @@ class ProgressHealthTest {
         assertThat(status().reasons())
                 .filteredOn(reason -> reason.code().equals("PG_NO_LEADER"))
                 .allSatisfy(reason -> assertThat(reason.detail()).startsWith("the meta group has"));
+    }
+
+    @Test
+    void oneFollowerSufficesIfTheOtherIsCutOffFromTheLeader() {
+        followed = Optional.empty();
+        for (List<Integer> order : List.of(List.of(2, 3), List.of(3, 2))) {
+            seen.begin();
+            order.forEach(number -> seen.heard(heartbeat(number)));
+            assertThat(seen.unheardLeader(IMAGE, GROUP)).contains(dir(1));
+        }
     }
 
     @Test
