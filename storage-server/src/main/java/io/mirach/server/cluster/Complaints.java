@@ -40,10 +40,7 @@ record Complaints(ClusterMap map, MetaGroup meta, NodeObservations observations)
         if (!meta.leads()) {
             throw MirachException.notLeader(meta.leader());
         }
-        // Unknown names would pile up.
-        if (map.image().gateways().containsKey(complaint.gateway())) {
-            observations.ranks().heard(complaint, map.image());
-        }
+        observations.ranks().heard(complaint, map.image());
         return CompletableFuture.completedFuture(null);
     }
 }

@@ -23,12 +23,14 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachRequest;
+import io.mirach.protocol.cluster.Complaint;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.ReservationChange;
 import io.mirach.protocol.cluster.Reserve;
 import io.mirach.protocol.cluster.TakeOver;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AllOf;
@@ -41,6 +43,7 @@ import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.probation.Rank;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.server.transport.WaitingReply;
 import io.netty.buffer.ByteBuf;
@@ -77,12 +80,13 @@ class NativeRightsTest {
                     new ClusterRouting(
                             map::image, connections, loops.next(), RoutingConfig.DEFAULT));
     private final List<String> noted = new ArrayList<>();
+    private final NodeObservations seen = new NodeObservations(() -> 0, () -> 3);
     private final Map<Opcode, RequestHandler> handlers =
             new ClusterService(
                             MetaFixtures.node(1),
                             map,
                             meta,
-                            new NodeObservations(() -> 0, () -> 3),
+                            seen,
                             new AttachmentTerms(Duration.ofSeconds(30), () -> 0),
                             Clock.systemUTC())
                     .handlers((caller, action, code) -> noted.add(action));
@@ -144,6 +148,22 @@ class NativeRightsTest {
         assertThat(ask(GATEWAY, Opcode.TAKE_OVER, takeOverAs("other")))
                 .isEqualTo(ErrorCode.FORBIDDEN);
         assertThat(log.logged).isEmpty();
+    }
+
+    @Test
+    void aGatewayComplainsOnlyInItsOwnName() {
+        assertThat(ask(GATEWAY, Opcode.COMPLAIN, new Complaint("other", List.of())))
+                .isEqualTo(ErrorCode.FORBIDDEN);
+    }
+
+    @Test
+    void theComplaintOfAGatewayThatCouldNeverRegisterMovesTheMetaGroup() {
+        seen.heard(TestRecords.heartbeat(MetaFixtures.node(1), List.of(), List.of(), List.of()));
+        Complaint complaint = new Complaint("new", List.of(MetaFixtures.node(1).nativeAddress()));
+
+        assertThat(ask(Caller.anyone(""), Opcode.COMPLAINT, complaint)).isEqualTo(ErrorCode.OK);
+        assertThat(seen.ranks().ranks().of(MetaFixtures.dir(1), Optional.empty()))
+                .isEqualTo(Rank.SLOW);
     }
 
     @Test

@@ -37,6 +37,8 @@ public final class HeardRanks {
     private static final long STARTING_MS = 5_000;
     // Until then a new leader may not have heard what its predecessor has granted.
     private static final long GATHERS_MS = 3_000;
+    // A new gateway that misses the meta leader cannot register. But names must not pile up.
+    static final int UNREGISTERED_BELOW = 1_000;
     private static final String GRANTED = "complaints";
 
     private record Beat(long atNanos, long startedNanos) {}
@@ -110,6 +112,11 @@ public final class HeardRanks {
             return;
         }
         long now = nanoTime.getAsLong();
+        byGateway.values().removeIf(last -> ageMs(last.atNanos(), now) >= COMPLAINT_LASTS_MS);
+        if (byGateway.size() >= UNREGISTERED_BELOW
+                && !image.gateways().containsKey(complaint.gateway())) {
+            return;
+        }
         Ranks ranks = ranks();
         List<StorageNode> nodes =
                 image.nodes().values().stream()

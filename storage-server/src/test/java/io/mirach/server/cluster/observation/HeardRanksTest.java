@@ -121,6 +121,19 @@ class HeardRanksTest {
     }
 
     @Test
+    void unregisteredNamesDoNotPileUp() {
+        for (int name = 0; name < HeardRanks.UNREGISTERED_BELOW; name++) {
+            accuse("gw-" + name, 1);
+        }
+        accuse("new", 1);
+        assertThat(ranks.complains("new")).isFalse();
+
+        pass(12);
+        accuse("new", 1);
+        assertThat(ranks.complains("new")).isTrue();
+    }
+
+    @Test
     void complaintsYieldToProbers() {
         pass(1, 1);
         List<Finding> verdict = List.of(Finding.of(dir(1), Cause.SLOW_ANSWERS, "", 30_000));
