@@ -22,6 +22,8 @@ import java.util.stream.LongStream;
  */
 final class SlowDisks {
     private static final long SLOW_SYNC_MS = 100;
+    // Being busy excuses no read that waits so long.
+    private static final long UNANSWERED_MS = 2_000;
     private static final long ACTIVE_MS = 5_000;
     private static final long BEGIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -97,7 +99,8 @@ final class SlowDisks {
                         any ->
                                 !Peers.isBusy(
                                         speed.bytesPerSecond(),
-                                        ofPeers(speed, Speed::bytesPerSecond)));
+                                        ofPeers(speed, Speed::bytesPerSecond)))
+                .or(() -> slowReads(speed, Reads::pendingMs, UNANSWERED_MS));
     }
 
     private Optional<String> slowReads(Speed speed, ToLongFunction<Reads> measure, long leastMs) {

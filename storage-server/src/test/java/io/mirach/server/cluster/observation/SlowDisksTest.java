@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 class SlowDisksTest {
     private final SlowDisks disks = new SlowDisks();
     private long nowNanos = TimeUnit.DAYS.toNanos(-1);
+    private long bytesPerSecondOfFirst;
 
     /** A second passes, in which each disk is heard: its syncs take so many milliseconds. */
     private void heard(long... syncMs) {
@@ -108,12 +109,21 @@ class SlowDisksTest {
         requireSlow(1);
     }
 
+    @Test
+    void aBusyDiskMayQueueReadsButMustAnswerThem() {
+        bytesPerSecondOfFirst = 200 << 20;
+        readsPend(1_500, 0, 0);
+        requireSlow();
+        readsPend(2_000, 0, 0);
+        requireSlow(1);
+    }
+
     private void readsPend(long... pendingMs) {
         for (int second = 0; second < 5; second++) {
             nowNanos += TimeUnit.SECONDS.toNanos(1);
             for (int i = pendingMs.length - 1; i >= 0; i--) {
                 UUID dir = MetaFixtures.dir(i + 1);
-                Reads reads = new Reads(dir, 1, pendingMs[i], 0);
+                Reads reads = new Reads(dir, 1, pendingMs[i], i == 0 ? bytesPerSecondOfFirst : 0);
                 hear(new SlowDisks.Speed(dir, "ssd", 1, Optional.of(reads)));
             }
         }
