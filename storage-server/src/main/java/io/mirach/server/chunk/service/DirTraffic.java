@@ -14,8 +14,13 @@ public final class DirTraffic {
     private record Read(CompletableFuture<?> answer, long begunNanos) {}
 
     private final LongAdder bytes = new LongAdder();
-    // One read at a time is watched. If many hang, that one soon does too.
+    private final ReaderThreads readers;
+    // One read at a time is watched. If many hang, that one soon does too, or all threads do.
     private volatile Read watched = new Read(CompletableFuture.completedFuture(true), 0);
+
+    DirTraffic(ReaderThreads readers) {
+        this.readers = readers;
+    }
 
     void wrote(int length) {
         bytes.add(length);
@@ -35,8 +40,7 @@ public final class DirTraffic {
     /** For how long some unanswered read has waited for the disk; zero if none is known. */
     public Duration pendingRead() {
         Read read = watched;
-        return read.answer().isDone()
-                ? Duration.ZERO
-                : Duration.ofNanos(Scheduler.nanoTime() - read.begunNanos());
+        long nanos = read.answer().isDone() ? 0 : Scheduler.nanoTime() - read.begunNanos();
+        return Duration.ofNanos(Math.max(nanos, readers.stuckFor().toNanos()));
     }
 }

@@ -40,7 +40,13 @@ final class ReaderThreads implements AutoCloseable {
         @Override
         public void run() {
             queuedReads.addAndGet(-reads);
-            work.run();
+            begunNanos = Scheduler.nanoTime();
+            freeThreads.decrementAndGet();
+            try {
+                work.run();
+            } finally {
+                freeThreads.incrementAndGet();
+            }
         }
 
         void refuse(ErrorCode code, String detail) {
@@ -59,6 +65,9 @@ final class ReaderThreads implements AutoCloseable {
     private final BlockingQueue<Runnable> queue = new LinkedBlockingQueue<>();
     private final ExecutorService executor;
     private final AtomicInteger queuedReads = new AtomicInteger();
+    private final AtomicInteger freeThreads;
+    // Of the newest task.
+    private volatile long begunNanos;
 
     ReaderThreads(int threads, int maxQueued) {
         this(threads, maxQueued, Scheduler.delayed(STUCK_SECONDS, TimeUnit.SECONDS));
@@ -70,6 +79,7 @@ final class ReaderThreads implements AutoCloseable {
     ReaderThreads(int threads, int maxQueued, Executor later) {
         this.maxQueued = maxQueued;
         this.later = later;
+        this.freeThreads = new AtomicInteger(threads);
         AtomicInteger number = new AtomicInteger();
         this.executor =
                 Scheduler.workers(
@@ -120,6 +130,15 @@ final class ReaderThreads implements AutoCloseable {
                         return true;
                     });
         }
+    }
+
+    /** For how long no thread has finished its task; zero while one is free. */
+    Duration stuckFor() {
+        if (freeThreads.get() > 0) {
+            return Duration.ZERO;
+        }
+        long sinceNanos = begunNanos;
+        return Duration.ofNanos(Scheduler.nanoTime() - sinceNanos);
     }
 
     /** Reads that wait for a disk that hangs hold memory which the other dirs' requests need. */

@@ -1,6 +1,7 @@
 package io.mirach.server.chunk.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.chunk.ServedVolume;
@@ -31,6 +32,17 @@ class ReaderThreadsTest {
         assertThat(later).isEmpty();
         disk.complete(1);
         assertThat(hanging.join()).isEqualTo(1);
+    }
+
+    @Test
+    void threadsThatHangCountAsAPendingReadThoughNoneIsWatched() {
+        DirTraffic traffic = new DirTraffic(readers);
+        assertThat(traffic.pendingRead()).isZero();
+        CompletableFuture<Integer> disk = new CompletableFuture<>();
+        readers.offer(disk::join);
+        await().until(() -> traffic.pendingRead().toMillis() >= 10);
+        disk.complete(1);
+        await().until(() -> traffic.pendingRead().isZero());
     }
 
     @Test
