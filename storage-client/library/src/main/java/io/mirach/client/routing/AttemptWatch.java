@@ -70,6 +70,8 @@ final class AttemptWatch {
     private final long timeoutNanos;
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
     private volatile Optional<Claim> claim = Optional.empty();
+    // When a refusal last led to a question.
+    private volatile long checkedNanos = Scheduler.nanoTime();
 
     // Guarded by this. The head of the ring is no attempt.
     private final Attempt head =
@@ -110,6 +112,18 @@ final class AttemptWatch {
     synchronized void ended(Attempt attempt) {
         attempt.older.newer = attempt.newer;
         attempt.newer.older = attempt.older;
+    }
+
+    /**
+     * A request has met back pressure. That proves no leadership: a former leader refuses too,
+     * while requests at its hung disk hold its memory.
+     */
+    void refused(long begunNanos) {
+        long now = Scheduler.nanoTime();
+        if (now - begunNanos >= OVERDUE_NANOS && now - checkedNanos >= ASK_BUSY_EVERY_NANOS) {
+            checkedNanos = now;
+            members.targets().forEach(target -> ask(target.address()));
+        }
     }
 
     /** Of the requests that are on their way; zero if there is none. */

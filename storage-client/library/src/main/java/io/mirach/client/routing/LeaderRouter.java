@@ -50,6 +50,8 @@ public final class LeaderRouter {
     private static final long WARN_AFTER_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final Set<Opcode> QUEUED = EnumSet.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO);
+    private static final Set<Opcode> WATCHED =
+            EnumSet.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO, Opcode.BLOCK_STATUS);
 
     // Even a leader that answers questions may have lost a request in a disk.
     private static final int QUEUED_PATIENCE = 6;
@@ -254,7 +256,7 @@ public final class LeaderRouter {
             fail(call, e);
             return;
         }
-        boolean watched = watch.isPresent() && QUEUED.contains(request.opcode());
+        boolean watched = watch.isPresent() && WATCHED.contains(request.opcode());
         Duration timeout =
                 watched ? queuedTimeout : request.attemptTimeout(config.attemptTimeout());
         if (call.hasDeadline) {
@@ -287,13 +289,14 @@ public final class LeaderRouter {
 
     private void answered(RoutedCall call, Target target, ByteBuf reply, Throwable failure) {
         call.attemptEdges.incrementAndGet();
-        if (failure instanceof MirachException e
-                && e.code() == ErrorCode.BACK_PRESSURED
-                && call.ticket.isPresent()) {
-            found(call, target);
-            repeats(call);
-            call.ticket.get().refused();
-            return;
+        if (failure instanceof MirachException e && e.code() == ErrorCode.BACK_PRESSURED) {
+            watch.ifPresent(attempts -> attempts.refused(call.begunNanos));
+            if (call.ticket.isPresent()) {
+                found(call, target);
+                repeats(call);
+                call.ticket.get().refused();
+                return;
+            }
         }
         if (failure == null) {
             found(call, target);

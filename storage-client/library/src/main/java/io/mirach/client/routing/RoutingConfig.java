@@ -8,7 +8,7 @@ import java.time.Duration;
  * @param minBackoff the first pause after all members were tried in vain; doubles each time
  * @param maxBackoff the longest pause
  * @param attemptTimeout after which a request without an answer is sent again, perhaps elsewhere. A
- *     silent peer and a new leader are noticed sooner. A read or write whose leader says that it
+ *     silent peer and a new leader are noticed sooner. A block request whose leader says that it
  *     still leads waits six times as long
  */
 public record RoutingConfig(Duration minBackoff, Duration maxBackoff, Duration attemptTimeout) {
