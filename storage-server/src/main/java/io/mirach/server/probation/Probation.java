@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
 public final class Probation {
     private static final Logger LOG = LoggerFactory.getLogger(Probation.class);
 
-    private static final long STARTING_MS = 5_000;
+    // For so long others count what this node finds of itself.
+    private static final long OWN_MS = 5_000;
 
     /**
      * What it sees of its node.
@@ -54,6 +55,7 @@ public final class Probation {
     // Replaced as a whole: by the thread, and once that has stopped.
     private volatile Map<UUID, ServingDir> dirs = Map.of();
     private volatile boolean awaitsMap = true;
+    private volatile Optional<String> ownCut = Optional.empty();
     private volatile boolean leaderKnowsRanks = true;
 
     // Guarded by this.
@@ -132,6 +134,7 @@ public final class Probation {
 
     private void act() {
         awaitsMap = node.awaitsMap().getAsBoolean();
+        ownCut = prober.ownCut();
         Ranks ranks = Ranks.of(findings());
         for (ServingDir own : dirs.values()) {
             own.rank(ranks);
@@ -167,16 +170,11 @@ public final class Probation {
         long now = Scheduler.nanoTime();
         List<Finding> all = new ArrayList<>(ofProbers.seconded(now));
         all.addAll(ofLeaders.all(now));
-        if (awaitsMap) {
-            dirs.keySet()
-                    .forEach(
-                            id ->
-                                    all.add(
-                                            Finding.of(
-                                                    id,
-                                                    Cause.STARTING,
-                                                    "serves nothing yet",
-                                                    STARTING_MS)));
+        for (UUID id : dirs.keySet()) {
+            if (awaitsMap) {
+                all.add(Finding.of(id, Cause.STARTING, "serves nothing yet", OWN_MS));
+            }
+            ownCut.ifPresent(evidence -> all.add(Finding.of(id, Cause.CUT_OFF, evidence, OWN_MS)));
         }
         return all;
     }

@@ -5,6 +5,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.RaftHost;
 import io.mirach.server.probation.ProbePath.Network;
 import io.netty.buffer.ByteBuf;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Carries probes over both networks. Thread-safe; never blocks. */
@@ -38,6 +40,7 @@ interface ProbeChannel {
                         ? replication
                                 .get()
                                 .map(host -> host.exchange(to.dataDir(), probe))
+                                .map(ProbeChannel::limited)
                                 .orElseGet(
                                         () -> CompletableFuture.completedFuture(Optional.empty()))
                         : client.request(
@@ -47,6 +50,12 @@ interface ProbeChannel {
                                         TIMEOUT)
                                 .thenApply(reply -> Optional.of(take(reply)))
                                 .exceptionally(ProbeChannel::refusal);
+    }
+
+    /** A host whose disk hangs may never end an exchange. The next one may use another host. */
+    private static CompletableFuture<Optional<byte[]>> limited(
+            CompletableFuture<Optional<byte[]>> exchange) {
+        return Scheduler.orTimeout(exchange, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private static Optional<byte[]> refusal(Throwable failure) {

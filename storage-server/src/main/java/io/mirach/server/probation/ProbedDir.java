@@ -18,6 +18,8 @@ final class ProbedDir {
     // Few samples of a busy machine differ fivefold by chance, but not for long.
     private static final long SLOW_FOR_NANOS = Duration.ofSeconds(3).toNanos();
     private static final long SILENT_NANOS = Duration.ofSeconds(2).toNanos();
+    // Longer, since no second prober has to agree.
+    private static final long OWN_CUT_NANOS = Duration.ofSeconds(3).toNanos();
     // Until then a process loads and compiles its code.
     private static final long YOUNG_MS = 30_000;
     // So long a suspicion waits for a second prober's.
@@ -169,6 +171,20 @@ final class ProbedDir {
                                 .formatted(path.address, seconds, other.address),
                         nowNanos)
                 : new Evidence(Cause.ABSENT, "gave no answer for " + seconds + " s", nowNanos);
+    }
+
+    boolean isSilentOn(Network network, long nowNanos) {
+        return path(network).silentNanos(nowNanos) >= OWN_CUT_NANOS;
+    }
+
+    /** Whether it has kept answering on the other network while it was silent on this one. */
+    boolean answersOnlyBeside(Network network, long nowNanos) {
+        ProbePath path = path(network);
+        ProbePath other = paths.get(1 - paths.indexOf(path));
+        return !isYoung()
+                && other.silentNanos(nowNanos) < SILENT_NANOS
+                && other.answeredNanos().stream()
+                        .anyMatch(at -> path.silentNanos(at) >= OWN_CUT_NANOS);
     }
 
     /** Where a measure of its round trips is much worse than its peers'. */

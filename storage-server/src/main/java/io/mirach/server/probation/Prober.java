@@ -5,8 +5,10 @@ import io.mirach.server.probation.ProbeMessages.Probe;
 import io.mirach.server.probation.ProbePath.Network;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -71,6 +73,29 @@ final class Prober {
     synchronized List<Finding> verdicts() {
         long now = nanoTime.getAsLong();
         return dirs.values().stream().flatMap(dir -> dir.verdict(now).stream()).toList();
+    }
+
+    /**
+     * The evidence that this node reaches nobody on one network. If only its outgoing connections
+     * are blocked, it answers all probes. But it cannot keep read leases, or cannot replicate.
+     */
+    synchronized Optional<String> ownCut() {
+        long now = nanoTime.getAsLong();
+        return Arrays.stream(Network.values())
+                .filter(network -> reachesNobody(network, now))
+                .findFirst()
+                .map(network -> network.name().toLowerCase(Locale.ROOT))
+                .map(name -> "reached no other node on the " + name + " network");
+    }
+
+    private boolean reachesNobody(Network network, long now) {
+        long nodes =
+                dirs.values().stream()
+                        .filter(dir -> dir.answersOnlyBeside(network, now))
+                        .map(dir -> dir.target.node())
+                        .distinct()
+                        .count();
+        return nodes > 1 && dirs.values().stream().allMatch(dir -> dir.isSilentOn(network, now));
     }
 
     /** Judges, and sends what is due. Returns the milliseconds until the next call. */

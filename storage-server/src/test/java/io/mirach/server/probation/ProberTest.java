@@ -74,6 +74,31 @@ class ProberTest {
                 .matches("gave no answer on client-0 for \\d+ s, though it answered on raft-0");
     }
 
+    private boolean findsItselfCut(int node, int seconds) {
+        return cluster.within(seconds, now -> now.nodes.get(node).prober.ownCut().isPresent());
+    }
+
+    @Test
+    void aNodeThatCanOpenNoConnectionsFindsThatItself() {
+        fault(
+                (from, to, network, bytes) ->
+                        from == 0 && network == Network.CLIENT ? LOST : QUICK_MS);
+        assertThat(findsItselfCut(0, 9)).isTrue();
+        assertThat(findsItselfCut(1, 30)).isFalse();
+        assertThat(cluster.nodes.get(0).prober.ownCut())
+                .contains("reached no other node on the client network");
+
+        heal();
+        cluster.pass(7);
+        assertThat(findsItselfCut(0, 30)).isFalse();
+    }
+
+    @Test
+    void aNodeThatMissesOneOtherDoesNotBlameItself() {
+        fault((from, to, network, bytes) -> network == Network.CLIENT ? LOST : QUICK_MS);
+        assertThat(findsItselfCut(1, 30)).isFalse();
+    }
+
     @Test
     void anIdleLinkOfAHundredMegabitsIsFound() {
         fault((from, to, network, bytes) -> QUICK_MS + 2 * 8 * bytes / 1e5);
