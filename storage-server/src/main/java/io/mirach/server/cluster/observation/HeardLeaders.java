@@ -10,32 +10,35 @@ import java.util.UUID;
 
 /** Who last said to lead each group, and when. Not thread-safe. */
 final class HeardLeaders {
-    private record Led(UUID leader, long term, long sinceNanos) {}
+    private record Led(UUID leader, long sinceNanos) {}
 
     private final Map<UUID, Led> leaders = new HashMap<>();
     private final Map<UUID, Long> lastLedNanos = new HashMap<>();
     private final Set<UUID> neverLed = new HashSet<>();
-    private final Set<UUID> givenWay = new HashSet<>();
+    // Of the last leader, or else of the first replica that was heard.
+    private final Map<UUID, Long> terms = new HashMap<>();
+    private final Map<UUID, Long> electionNanos = new HashMap<>();
 
     void clear() {
         leaders.clear();
         lastLedNanos.clear();
         neverLed.clear();
-        givenWay.clear();
+        terms.clear();
+        electionNanos.clear();
     }
 
     void heard(NodeHeartbeat.ReplicaReport report, long nowNanos) {
         ReplicaStatus status = report.status();
         UUID group = status.groupId();
-        Optional<Led> own = ledBy(group, report.dataDir());
         if (status.role() == ReplicaStatus.Role.LEADER) {
             lastLedNanos.put(group, nowNanos);
             neverLed.remove(group);
-            givenWay.remove(group);
-            long since = own.map(Led::sinceNanos).orElse(nowNanos);
-            leaders.put(group, new Led(report.dataDir(), status.term(), since));
-        } else if (own.filter(led -> led.term() < status.term()).isPresent()) {
-            givenWay.add(group);
+            terms.put(group, status.term());
+            electionNanos.remove(group);
+            long since = sinceNanos(group, report.dataDir()).orElse(nowNanos);
+            leaders.put(group, new Led(report.dataDir(), since));
+        } else if (status.term() > terms.computeIfAbsent(group, id -> status.term())) {
+            electionNanos.putIfAbsent(group, nowNanos);
         }
     }
 
@@ -45,7 +48,7 @@ final class HeardLeaders {
     }
 
     void moved(UUID group, long nowNanos) {
-        leaders.computeIfPresent(group, (id, led) -> new Led(led.leader(), led.term(), nowNanos));
+        leaders.computeIfPresent(group, (id, led) -> new Led(led.leader(), nowNanos));
     }
 
     Optional<Long> lastLedNanos(UUID group) {
@@ -53,19 +56,17 @@ final class HeardLeaders {
     }
 
     Optional<Long> sinceNanos(UUID group, UUID leader) {
-        return ledBy(group, leader).map(Led::sinceNanos);
+        return Optional.ofNullable(leaders.get(group))
+                .filter(led -> led.leader().equals(leader))
+                .map(Led::sinceNanos);
     }
 
     boolean wasNeverLed(UUID group) {
         return neverLed.contains(group);
     }
 
-    /** Whether its last leader gave way to a later term. One without a majority keeps its term. */
-    boolean hasGivenWay(UUID group) {
-        return givenWay.contains(group);
-    }
-
-    private Optional<Led> ledBy(UUID group, UUID dataDir) {
-        return Optional.ofNullable(leaders.get(group)).filter(led -> led.leader().equals(dataDir));
+    /** Since when a later term is heard without its leader. Only a quorum begins a new term. */
+    Optional<Long> electionNanos(UUID group) {
+        return Optional.ofNullable(electionNanos.get(group));
     }
 }

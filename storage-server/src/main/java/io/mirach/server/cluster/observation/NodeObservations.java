@@ -246,10 +246,9 @@ public final class NodeObservations {
         return leaders.lastLedNanos(raftGroupId).map(this::ageMs).orElseGet(this::gatheringMs);
     }
 
-    /** Whether a group's leader has just given way, and its successor may not have been heard. */
+    /** Whether a group has just begun a new term, whose leader may not have been heard yet. */
     public synchronized boolean changesLeader(UUID raftGroupId) {
-        return leaders.hasGivenWay(raftGroupId)
-                && unledMs(raftGroupId) <= HeartbeatTimes.downMs(nodeCount.getAsInt());
+        return leaders.electionNanos(raftGroupId).filter(at -> ageMs(at) < downMs()).isPresent();
     }
 
     /** A new group has had no time to elect a leader. */

@@ -325,6 +325,23 @@ class HealthReportTest extends HeardCluster {
     }
 
     @Test
+    void aHandOverByALeaderThatIsNotHeardIsNoErrorEither() {
+        assertThat(afterSeconds(0)).isEmpty();
+        assertThat(codesWithoutTheFirst(10)).contains("NODE_DOWN").doesNotContain("PG_NO_LEADER");
+        firstLeads = false;
+        term++;
+        assertThat(codesWithoutTheFirst(1)).doesNotContain("PG_NO_LEADER");
+        term++;
+        assertThat(codesWithoutTheFirst(5)).contains("PG_NO_LEADER");
+    }
+
+    private List<String> codesWithoutTheFirst(int afterSeconds) {
+        nowNanos += TimeUnit.SECONDS.toNanos(afterSeconds);
+        List.of(2, 3).forEach(number -> heard(number, 0, false));
+        return status().reasons().stream().map(Reason::code).toList();
+    }
+
+    @Test
     void aLeaderThatGivesUpInItsOwnTermIsAnErrorAtOnce() {
         assertThat(afterSeconds(0)).isEmpty();
         firstLeads = false;
