@@ -29,7 +29,7 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
     private static final Duration NAMED_WITHIN = Duration.ofSeconds(30);
     // Longer than any write may wait.
     private static final Duration LASTS_AT_LEAST = Duration.ofSeconds(12);
-    // Until then a node is not suspected. Its clock is this machine's.
+    // Until then a node is neither suspected nor compared with. Its clock is this machine's.
     private static final long YOUNG_MS = 35_000;
 
     enum Trouble {
@@ -104,10 +104,9 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
     @Override
     public String strike(Scene scene) throws InterruptedException {
         Cluster cluster = scene.cluster();
+        awaitGrownUp(cluster);
         cluster.awaitWhole();
         ClusterNode node = cluster.someLeader(scene.random());
-        long ageMs = System.currentTimeMillis() - cluster.adminOf(node).node().startedAtMs();
-        scene.clock().pause(Duration.ofMillis(Math.max(0, YOUNG_MS - ageMs)));
         AdminClient witness =
                 cluster.adminOf(cluster.nodes().get(node.number() % cluster.nodes().size()));
         long begun = scene.clock().nanoTime();
@@ -136,6 +135,15 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
         }
         return "%s %s, relieved and named within %d s"
                 .formatted(name, node.name(), relieved.get().toSeconds());
+    }
+
+    private static void awaitGrownUp(Cluster cluster) throws InterruptedException {
+        for (ClusterNode node : cluster.nodes()) {
+            AdminClient itself = cluster.adminOf(node);
+            cluster.await(
+                    node.name() + " to be old enough for probation",
+                    () -> System.currentTimeMillis() - itself.node().startedAtMs() >= YOUNG_MS);
+        }
     }
 
     private void begin(Cluster cluster, ClusterNode node) {
