@@ -11,11 +11,6 @@
   <artifactId>mirach-storage-server</artifactId>
   <name>Mirach: storage node</name>
 
-  <properties>
-    <!-- SimulationIT keeps one core busy, and tests of clusters wait half of their time. -->
-    <mirach.it.forks>4</mirach.it.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.mirach</groupId>
@@ -104,11 +99,22 @@
           </execution>
         </executions>
       </plugin>
-      <!-- For a slow test. It is no dependency, because it holds its own Jackson and Logback. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
+          <!-- For ops/simulate. -->
+          <execution>
+            <id>write-class-path</id>
+            <phase>generate-test-resources</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <outputFile>${project.build.directory}/simulation.classpath</outputFile>
+            </configuration>
+          </execution>
+          <!-- For a slow test. It is no dependency, because it holds its own Jackson and Logback. -->
           <execution>
             <id>fetch-openapi-generator</id>
             <phase>generate-test-resources</phase>
