@@ -131,15 +131,8 @@ public final class Network {
                     ByteBuf body,
                     Duration timeout,
                     Supplier<Optional<MirachException>> abandoned) {
-                Call call =
-                        new Call(
-                                loop,
-                                caller,
-                                listeners.get(address),
-                                opcode,
-                                take(body),
-                                generation);
-                call.send(timeout.toNanos());
+                Call call = new Call(loop, caller, listeners.get(address), opcode, generation);
+                call.send(take(body), timeout.toNanos());
                 return call.reply;
             }
         };
@@ -151,13 +144,13 @@ public final class Network {
         return bytes;
     }
 
+    /** It has no field for the body, since its timers keep it long after the answer. */
     private final class Call {
         private final CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
         private final SimulatedThread from;
         private final Caller caller;
         private final Listener to;
         private final Opcode opcode;
-        private final byte[] body;
         private final Optional<Long> generation;
 
         Call(
@@ -165,17 +158,15 @@ public final class Network {
                 Caller caller,
                 Listener to,
                 Opcode opcode,
-                byte[] body,
                 Optional<Long> generation) {
             this.from = from;
             this.caller = caller;
             this.to = to;
             this.opcode = opcode;
-            this.body = body;
             this.generation = generation;
         }
 
-        void send(long timeoutNanos) {
+        void send(byte[] body, long timeoutNanos) {
             if (to == null || from.process().hasCrashed()) {
                 failAfter(latencyNanos(), ErrorCode.UNREACHABLE);
                 return;
@@ -185,14 +176,14 @@ public final class Network {
                 breakOff();
                 return;
             }
-            world.after(latencyNanos(from.process(), to.loop.process()), () -> deliver(true));
+            world.after(latencyNanos(from.process(), to.loop.process()), () -> deliver(body, true));
             world.after(SILENCE_NANOS, this::watch);
             // Orders to groups are few, and their late copies do the most harm.
             if (world.chance(opcode == Opcode.GROUP_ORDER ? 5 * faultRate : faultRate)) {
                 // As the first try of a request that its sender has repeated since.
                 long nanos = world.random().nextLong(LATEST_NANOS);
                 lastLateNanos = Math.max(lastLateNanos, world.now() + nanos);
-                world.after(nanos, () -> deliver(false));
+                world.after(nanos, () -> deliver(body, false));
             }
         }
 
@@ -225,7 +216,7 @@ public final class Network {
                     });
         }
 
-        private void deliver(boolean awaited) {
+        private void deliver(byte[] body, boolean awaited) {
             to.loop.offer(
                     () ->
                             CompletableFuture.completedFuture(Unpooled.wrappedBuffer(body.clone()))
