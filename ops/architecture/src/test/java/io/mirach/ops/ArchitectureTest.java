@@ -9,6 +9,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
@@ -255,6 +256,16 @@ class ArchitectureTest {
     @ArchTest static final ArchRule simulatedCodeUsesTheScheduler = SchedulerRules.IS_USED;
 
     @ArchTest static final ArchRule onlyTestsReplaceTheScheduler = SchedulerRules.IS_NOT_REPLACED;
+
+    @ArchTest
+    static void noConstructorOfAnInternalRecordOmitsAField(JavaClasses all) {
+        RecordConstructorsTest.noConstructorOfAnInternalRecordOmitsAField(all);
+    }
+
+    @ArchTest
+    static void releasedRecordsAreBuiltByTheirCanonicalConstructors(JavaClasses all) {
+        RecordConstructorsTest.releasedRecordsAreBuiltByTheirCanonicalConstructors(all);
+    }
 
     @ArchTest
     static final ArchRule nothingSleeps =

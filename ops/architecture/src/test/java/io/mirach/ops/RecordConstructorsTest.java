@@ -8,9 +8,6 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaConstructor;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.junit.AnalyzeClasses;
-import com.tngtech.archunit.junit.ArchTest;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.List;
@@ -21,9 +18,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * If a record gains a field and keeps its old constructor, code that copies the record still
- * compiles, and drops the field.
+ * compiles, and drops the field. {@link ArchitectureTest} applies both rules, since it has imported
+ * all classes already.
  */
-@AnalyzeClasses(packages = "io.mirach", importOptions = ImportOption.DoNotIncludeTests.class)
 class RecordConstructorsTest {
     private static final Predicate<JavaClass> RELEASED =
             resideInAnyPackage("io.mirach.admin..", "io.mirach.client..", "io.mirach.model..");
@@ -44,14 +41,12 @@ class RecordConstructorsTest {
         }
     }
 
-    @ArchTest
     static void noConstructorOfAnInternalRecordOmitsAField(JavaClasses all) {
         assertThat(omitting(all.stream().filter(RELEASED.negate())))
                 .as("pass every field, or use a named factory")
                 .isEmpty();
     }
 
-    @ArchTest
     static void releasedRecordsAreBuiltByTheirCanonicalConstructors(JavaClasses all) {
         assertThat(usesOfSecondary(all.stream().filter(RELEASED)))
                 .as("these constructors are only for programs built against earlier releases")
