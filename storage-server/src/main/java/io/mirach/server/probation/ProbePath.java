@@ -10,6 +10,8 @@ final class ProbePath {
         REPLICATION
     }
 
+    static final long SILENT_NANOS = Duration.ofSeconds(2).toNanos();
+
     private static final long OVERDUE_NANOS = Duration.ofMillis(200).toNanos();
     private static final long GONE_NANOS = Duration.ofSeconds(5).toNanos();
     private static final int ENOUGH_SMALL = 8;
@@ -23,6 +25,8 @@ final class ProbePath {
     // When the first probe since the last answer was sent, and the last that got an answer.
     private OptionalLong unansweredNanos = OptionalLong.empty();
     private OptionalLong answeredNanos = OptionalLong.empty();
+    // When the first answer after the last silence came.
+    private long steadyNanos;
 
     ProbePath(Network network, String address, boolean distant) {
         this.network = network;
@@ -49,7 +53,10 @@ final class ProbePath {
         underWay = false;
     }
 
-    void answered(long sentNanos) {
+    void answered(long sentNanos, long nowNanos) {
+        if (answeredNanos.isEmpty() || silentNanos(nowNanos) >= SILENT_NANOS) {
+            steadyNanos = nowNanos;
+        }
         underWay = false;
         unansweredNanos = OptionalLong.empty();
         answeredNanos = OptionalLong.of(sentNanos);
@@ -58,6 +65,14 @@ final class ProbePath {
     /** For how long it has been silent at a time; not positive if it was not. */
     long silentNanos(long atNanos) {
         return atNanos - unansweredNanos.orElse(atNanos);
+    }
+
+    /** For how long it has been silent while another path kept answering. */
+    long silentNanosBeside(ProbePath other) {
+        return other.answeredNanos.stream()
+                .map(at -> Math.min(silentNanos(at), at - other.steadyNanos))
+                .findAny()
+                .orElse(0);
     }
 
     /** Whether it has just fallen silent. */

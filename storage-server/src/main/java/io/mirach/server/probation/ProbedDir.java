@@ -17,9 +17,9 @@ final class ProbedDir {
     private static final long SLOW_NANOS = Duration.ofMillis(10).toNanos();
     // Few samples of a busy machine differ fivefold by chance, but not for long.
     private static final long SLOW_FOR_NANOS = Duration.ofSeconds(3).toNanos();
-    private static final long SILENT_NANOS = Duration.ofSeconds(2).toNanos();
-    // Longer, since no second prober has to agree.
-    private static final long OWN_CUT_NANOS = Duration.ofSeconds(3).toNanos();
+    private static final long SILENT_NANOS = ProbePath.SILENT_NANOS;
+    // From this overload on, a silence has to be longer in proportion.
+    private static final long SILENCE_GROWS_NANOS = Duration.ofMillis(80).toNanos();
     // Until then a process loads and compiles its code.
     private static final long YOUNG_MS = 30_000;
     // So long a suspicion waits for a second prober's.
@@ -121,8 +121,9 @@ final class ProbedDir {
         if (overdue || !delays(peers, times -> times.roughNanos(nowNanos), nowNanos).isEmpty()) {
             doubtedNanos = OptionalLong.of(nowNanos);
         }
+        long limitNanos = silenceLimitNanos(peers, nowNanos);
         List<ProbePath> silent =
-                paths.stream().filter(path -> silentNanos(path, peers) >= SILENT_NANOS).toList();
+                paths.stream().filter(path -> silentNanos(path, peers) >= limitNanos).toList();
         if (!silent.isEmpty()) {
             silence = Optional.of(silence(silent.get(0), peers, nowNanos));
             return;
@@ -148,11 +149,34 @@ final class ProbedDir {
         }
     }
 
+    /** How long the small probes of some dirs take, on the worse network. */
+    private static long overloadNanos(List<ProbedDir> dirs, long nowNanos) {
+        return Arrays.stream(Network.values())
+                .map(network -> dirs.stream().map(dir -> dir.path(network).times(false)))
+                .map(all -> all.flatMapToLong(times -> times.roughNanos(nowNanos).stream()))
+                .mapToLong(Peers::upperMedian)
+                .max()
+                .orElse(0);
+    }
+
+    private static long silenceLimitNanos(List<ProbedDir> peers, long nowNanos) {
+        return stretched(SILENT_NANOS, overloadNanos(peers, nowNanos), SILENCE_GROWS_NANOS);
+    }
+
+    /** A silence of all dirs. It is longer than one's, since no second prober has to agree. */
+    static long ownCutNanos(List<ProbedDir> all, long nowNanos) {
+        return silenceLimitNanos(all, nowNanos) * 3 / 2;
+    }
+
+    /** Where all nodes are overloaded, their times differ much by chance, and none has room. */
+    private static long stretched(long nanos, long overloadNanos, long fromNanos) {
+        return (long) (nanos * Math.max(1, (double) overloadNanos / fromNanos));
+    }
+
     /** Counts only while a peer answers on that network. Otherwise this prober may be the fault. */
     private static long silentNanos(ProbePath path, List<ProbedDir> peers) {
         return peers.stream()
-                .flatMapToLong(peer -> peer.path(path.network).answeredNanos().stream())
-                .map(path::silentNanos)
+                .mapToLong(peer -> path.silentNanosBeside(peer.path(path.network)))
                 .max()
                 .orElse(0);
     }
@@ -173,18 +197,13 @@ final class ProbedDir {
                 : new Evidence(Cause.ABSENT, "gave no answer for " + seconds + " s", nowNanos);
     }
 
-    boolean isSilentOn(Network network, long nowNanos) {
-        return path(network).silentNanos(nowNanos) >= OWN_CUT_NANOS;
-    }
-
     /** Whether it has kept answering on the other network while it was silent on this one. */
-    boolean answersOnlyBeside(Network network, long nowNanos) {
+    boolean answersOnlyBeside(Network network, long forNanos, long nowNanos) {
         ProbePath path = path(network);
         ProbePath other = paths.get(1 - paths.indexOf(path));
         return !isYoung()
                 && other.silentNanos(nowNanos) < SILENT_NANOS
-                && other.answeredNanos().stream()
-                        .anyMatch(at -> path.silentNanos(at) >= OWN_CUT_NANOS);
+                && path.silentNanosBeside(other) >= forNanos;
     }
 
     /** Where a measure of its round trips is much worse than its peers'. */
@@ -204,8 +223,9 @@ final class ProbedDir {
                                 // With their worst samples, which excuse this dir's too.
                                 .flatMapToLong(times -> times.roughNanos(nowNanos).stream())
                                 .toArray();
-                long usual = Peers.usual(Arrays.stream(others));
-                if (others.length > 0 && Peers.isSlow(own, usual, SLOW_NANOS)) {
+                long usual = Peers.upperMedian(Arrays.stream(others));
+                long excused = stretched(usual, overloadNanos(peers, nowNanos), SLOW_NANOS);
+                if (others.length > 0 && Peers.isSlow(own, excused, SLOW_NANOS)) {
                     delays.add(new Delay(path, large, own, usual));
                 }
             }

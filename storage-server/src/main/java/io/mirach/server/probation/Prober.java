@@ -89,13 +89,14 @@ final class Prober {
     }
 
     private boolean reachesNobody(Network network, long now) {
+        long limitNanos = ProbedDir.ownCutNanos(List.copyOf(dirs.values()), now);
         long nodes =
                 dirs.values().stream()
-                        .filter(dir -> dir.answersOnlyBeside(network, now))
+                        .filter(dir -> dir.answersOnlyBeside(network, limitNanos, now))
                         .map(dir -> dir.target.node())
                         .distinct()
                         .count();
-        return nodes > 1 && dirs.values().stream().allMatch(dir -> dir.isSilentOn(network, now));
+        return nodes > 1 && dirs.values().stream().allMatch(dir -> dir.path(network).silentNanos(now) >= limitNanos);
     }
 
     /** Judges, and sends what is due. Returns the milliseconds until the next call. */
@@ -187,7 +188,7 @@ final class Prober {
             long sentNanos,
             long nowNanos,
             Optional<byte[]> reply) {
-        path.answered(sentNanos);
+        path.answered(sentNanos, nowNanos);
         if (reply.isEmpty()) {
             dir.refused();
             return;

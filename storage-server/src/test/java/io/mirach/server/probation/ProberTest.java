@@ -134,6 +134,35 @@ class ProberTest {
         assertNobodyIsSuspected(300);
     }
 
+    /** As measured where four nodes and 200 guests share two cores. */
+    @Test
+    void amongOverloadedNodesOneHasToBeFarSlowerOrSilentForLonger() {
+        cluster.wire = (from, to, network, bytes) -> to == 0 ? 380 : 35;
+        assertNobodyIsSuspected(120);
+
+        cluster.wire = (from, to, network, bytes) -> 300;
+        cluster.pass(20);
+        cluster.wire = (from, to, network, bytes) -> to == 0 && network != Network.CLIENT ? 4000 : 300;
+        assertNobodyIsSuspected(60);
+
+        cluster.wire = (from, to, network, bytes) -> to == 0 ? 900 : 35;
+        assertConvictedWithin(25, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
+    void aProberThatWasCutOffItselfHoldsNothingAgainstThePeerThatAnswersLast() {
+        fault((from, to, network, bytes) -> LOST);
+        cluster.pass(10);
+        for (int peer = 1; peer < 3; peer++) {
+            int reached = peer;
+            fault((from, to, network, bytes) -> from + to <= reached ? QUICK_MS : LOST);
+            cluster.pass(0.3);
+        }
+        cluster.pass(12);
+
+        assertThat(cluster.nodes.get(0).prober.verdicts()).isEmpty();
+    }
+
     @Test
     void aNodeWithAHotGroupIsBusyAndNotSlow() {
         cluster.nodes.forEach(

@@ -254,12 +254,9 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         try {
             boolean more = true;
             while (more) {
-                stalled =
-                        !link.isWritable()
-                                || pauses.isPausing()
-                                || needsBackfill
-                                || !window.hasRoom();
-                more = link.isWritable() && !pauses.isPausing() && sendOne();
+                boolean hasTurn = link.takeTurn(this);
+                stalled = !hasTurn || pauses.isPausing() || needsBackfill || !window.hasRoom();
+                more = link.isUp() && !pauses.isPausing() && sendOne(hasTurn);
             }
         } catch (IOException | RuntimeException e) {
             // Ratis refuses to make a request when the term has passed meanwhile.
@@ -270,8 +267,8 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         }
     }
 
-    /** Returns whether to go on. */
-    private boolean sendOne() throws IOException {
+    /** Returns whether to go on. A heartbeat needs no turn. */
+    private boolean sendOne(boolean hasTurn) throws IOException {
         TermIndex firstAvailable = shouldNotifyToInstallSnapshot();
         needsBackfill = firstAvailable != null;
         noticed &= needsBackfill;
@@ -279,7 +276,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
             sendNotice(firstAvailable);
         }
         boolean heartbeatDue = commits.takeUrgent(getFollower()) || getHeartbeatWaitTimeMs() <= 0;
-        boolean entries = !needsBackfill && hasAppendEntries() && window.hasRoom();
+        boolean entries = hasTurn && !needsBackfill && hasAppendEntries() && window.hasRoom();
         if (!entries && !heartbeatDue) {
             return false;
         }

@@ -53,7 +53,7 @@ final class PeerFrame {
     /** Asks for a replica's {@link History}. */
     static final byte HISTORY = 0x14;
 
-    /** Request and reply are {@link #PADDING}. */
+    /** Request and reply are {@link #PADDING}, or {@link #NOTHING}. Older releases always pad. */
     static final byte PROBE = 0x15;
 
     /** Request and reply are the bytes of {@link Exchanges}. */
@@ -61,6 +61,8 @@ final class PeerFrame {
 
     /** Larger than a jumbo frame. */
     static final MessageLite PADDING = BytesValue.of(ByteString.copyFrom(new byte[10_000]));
+
+    static final MessageLite NOTHING = BytesValue.getDefaultInstance();
 
     static final byte REPLY = 0x20;
 

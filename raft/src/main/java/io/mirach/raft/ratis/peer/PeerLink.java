@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 final class PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-    // A peer that is there answers a greeting at once.
+    // The peer's kernel answers at once. Its greeting may queue, like any other answer.
     private static final int CONNECT_MILLIS = 1000;
     // Nothing at all for so long, though answers are due: packets are lost on the way. A new
     // connection is back sooner than TCP's next try, which comes after ever longer pauses.
@@ -93,12 +93,14 @@ final class PeerLink {
     private final Set<User> users = new LinkedHashSet<>();
     private final LongObjectMap<Answer> waiting = new LongObjectHashMap<>();
     private final List<Runnable> onceConnected = new ArrayList<>();
+    private final SendingTurns turns = new SendingTurns(this::hasRoom);
     private volatile HostPort address;
     private State state = State.DOWN;
     private boolean wasUp = true; // So that the first failure is told.
     private boolean closed;
     private Channel channel;
     private FrameWriter writer;
+    private UnreadBytes unread = new UnreadBytes();
     private byte newestKind;
     private boolean probing;
     private long probedNanos;
@@ -212,25 +214,48 @@ final class PeerLink {
 
     void detach(User user) {
         users.remove(user);
+        turns.leave(user);
     }
 
     boolean isUp() {
         return state == State.UP;
     }
 
-    /** Up, and what was sent before does not pile up here. */
-    boolean isWritable() {
-        return state == State.UP && channel.isWritable();
+    /** Up, and what was sent before piles up neither here nor at the peer. */
+    boolean hasRoom() {
+        return state == State.UP && channel.isWritable() && unread.hasRoom();
+    }
+
+    /** Whether it may send one request with entries. If not, it hears when it may. */
+    boolean takeTurn(User user) {
+        return turns.take(user);
     }
 
     /** Only while {@link #isUp}. */
     void send(byte kind, MessageLite request, Answer answer) {
         long call = ++lastCall;
+        long now = System.nanoTime();
         if (waiting.isEmpty()) {
-            silentSince = System.nanoTime();
+            silentSince = now;
         }
         waiting.put(call, answer);
+        // First, since writing may let other users send.
+        Optional<UnreadBytes.Mark> mark =
+                probes() ? unread.sent(request.getSerializedSize(), now) : Optional.empty();
         writer.write(PeerFrame.encode(channel.alloc(), kind, call, request));
+        if (mark.isPresent() && isUp()) {
+            sendMark(mark.get());
+        }
+    }
+
+    private void sendMark(UnreadBytes.Mark mark) {
+        CompletableFuture<byte[]> echo = new CompletableFuture<>();
+        echo.thenRun(
+                () -> {
+                    unread.answered(mark, System.nanoTime());
+                    turns.call();
+                });
+        send(PeerFrame.PROBE, PeerFrame.NOTHING, new Awaited(echo));
     }
 
     private void connect() {
@@ -253,7 +278,7 @@ final class PeerLink {
                         channel.writeAndFlush(
                                 PeerFrame.hello(channel.alloc(), settings.peerId(), peer),
                                 channel.voidPromise());
-                        loop.schedule(reader::greetedInTime, CONNECT_MILLIS, TimeUnit.MILLISECONDS);
+                        loop.schedule(reader::greetedInTime, SILENCE_NANOS, TimeUnit.NANOSECONDS);
                     } else {
                         down(connected.channel(), done.cause().getMessage());
                     }
@@ -274,6 +299,7 @@ final class PeerLink {
     private void up() {
         limitUnsent();
         state = State.UP;
+        unread = new UnreadBytes();
         backoffMillis = MIN_BACKOFF_MILLIS;
         silentSince = System.nanoTime();
         if (probes()) {
@@ -285,6 +311,7 @@ final class PeerLink {
         loop.schedule(() -> watch(watched), WATCH_MILLIS, TimeUnit.MILLISECONDS);
         runOnceConnected();
         List.copyOf(users).forEach(User::ready);
+        turns.call();
     }
 
     private boolean probes() {
@@ -409,9 +436,7 @@ final class PeerLink {
 
         @Override
         public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-            if (isWritable()) {
-                List.copyOf(users).forEach(User::ready);
-            }
+            turns.call();
         }
 
         @Override

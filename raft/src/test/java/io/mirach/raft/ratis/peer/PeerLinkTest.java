@@ -60,7 +60,7 @@ class PeerLinkTest {
 
     private int bytesUntilFull(PeerLink link) {
         int bytes = 0;
-        while (link.isWritable()) {
+        while (link.hasRoom()) {
             channel.write(channel.alloc().heapBuffer().writeZero(PIECE_BYTES));
             bytes += PIECE_BYTES;
         }

@@ -4,11 +4,18 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class DiskTimeTest {
     private long nanos = ofSeconds(-10).toNanos();
     private final DiskTime time = new DiskTime(() -> nanos);
+
+    @BeforeEach
+    void openSlowlyAndSendTheFirstHeartbeat() {
+        nanos += ofSeconds(40).toNanos();
+        time.of(ofMillis(3), ofSeconds(0));
+    }
 
     @Test
     void justAfterAStartOnlySyncsCount() {
