@@ -44,6 +44,15 @@ final class ProbeTimes {
                 : OptionalLong.of(delay(all.getSum() / all.getCount()));
     }
 
+    /** The shorter delay of the last two samples: a hint that is quicker than a mean. */
+    OptionalLong lastNanos(long nowNanos) {
+        expire(nowNanos);
+        return samples.stream()
+                .skip(Math.max(0, samples.size() - 2))
+                .mapToLong(sample -> delay(sample.tookNanos()))
+                .min();
+    }
+
     /** The mean delay of enough samples, without the worst: one pause is no fault. */
     OptionalLong meanNanos(long nowNanos) {
         LongSummaryStatistics all = summary(nowNanos);

@@ -22,9 +22,12 @@ final class ProbedDir {
     private static final long SILENCE_GROWS_NANOS = Duration.ofMillis(80).toNanos();
     // Until then a process loads and compiles its code.
     private static final long YOUNG_MS = 30_000;
+    private static final long NEWBORN_MS = 10_000;
     // So long a suspicion waits for a second prober's.
     private static final long SUSPECTED_MS = 5_000;
     private static final long DOUBTED_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private interface Measure extends Function<ProbeTimes, OptionalLong> {}
 
     private record Evidence(Cause cause, String text, long atNanos) {}
 
@@ -91,8 +94,14 @@ final class ProbedDir {
         }
     }
 
-    boolean isYoung() {
+    private boolean isYoung() {
         return last.map(answer -> answer.ageMs() < YOUNG_MS).orElse(true);
+    }
+
+    /** Whether its delays may be those of a start. Nodes that started together compare sooner. */
+    boolean isCold(long probersAgeMs) {
+        long ageMs = last.map(Answer::ageMs).orElse(0L);
+        return ageMs < (probersAgeMs - ageMs < NEWBORN_MS ? NEWBORN_MS : YOUNG_MS);
     }
 
     long bytesPerSecond() {
@@ -118,7 +127,12 @@ final class ProbedDir {
     void judge(List<ProbedDir> peers, long nowNanos) {
         boolean overdue =
                 silence.isEmpty() && paths.stream().anyMatch(path -> path.isOverdue(nowNanos));
-        if (overdue || !delays(peers, times -> times.roughNanos(nowNanos), nowNanos).isEmpty()) {
+        Measure latest = times -> times.lastNanos(nowNanos);
+        Measure rough = times -> times.roughNanos(nowNanos);
+        Measure mean = times -> times.meanNanos(nowNanos);
+        if (overdue
+                || !delays(peers, latest, latest, nowNanos).isEmpty()
+                || !delays(peers, rough, rough, nowNanos).isEmpty()) {
             doubtedNanos = OptionalLong.of(nowNanos);
         }
         long limitNanos = silenceLimitNanos(peers, nowNanos);
@@ -139,7 +153,8 @@ final class ProbedDir {
             faults.extend(nowNanos);
         }
         silence = Optional.empty();
-        List<Delay> delays = delays(peers, times -> times.meanNanos(nowNanos), nowNanos);
+        // The peers keep their worst samples, which excuse this dir's too.
+        List<Delay> delays = delays(peers, mean, rough, nowNanos);
         slowSinceNanos =
                 delays.isEmpty()
                         ? OptionalLong.empty()
@@ -208,7 +223,7 @@ final class ProbedDir {
 
     /** Where a measure of its round trips is much worse than its peers'. */
     private List<Delay> delays(
-            List<ProbedDir> peers, Function<ProbeTimes, OptionalLong> measure, long nowNanos) {
+            List<ProbedDir> peers, Measure measure, Measure ofPeers, long nowNanos) {
         List<Delay> delays = new ArrayList<>();
         for (ProbePath path : paths) {
             for (boolean large : List.of(false, true)) {
@@ -220,8 +235,7 @@ final class ProbedDir {
                         peers.stream()
                                 .map(peer -> peer.path(path.network).times(large))
                                 .filter(times -> measure.apply(times).isPresent())
-                                // With their worst samples, which excuse this dir's too.
-                                .flatMapToLong(times -> times.roughNanos(nowNanos).stream())
+                                .flatMapToLong(times -> ofPeers.apply(times).stream())
                                 .toArray();
                 long usual = Peers.upperMedian(Arrays.stream(others));
                 long excused = stretched(usual, overloadNanos(peers, nowNanos), SLOW_NANOS);

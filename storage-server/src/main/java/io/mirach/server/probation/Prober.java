@@ -34,6 +34,7 @@ final class Prober {
     private final LongSupplier nanoTime;
     private final LongSupplier ownBytesPerSecond;
     private final Predicate<String> isMaintained;
+    private final long begunNanos;
 
     // Guarded by this.
     private final RandomGenerator random;
@@ -59,7 +60,8 @@ final class Prober {
         this.rounds = random.nextInt(2 * LARGE_EVERY);
         this.ownBytesPerSecond = ownBytesPerSecond;
         this.isMaintained = isMaintained;
-        this.roundNanos = nanoTime.getAsLong();
+        this.begunNanos = nanoTime.getAsLong();
+        this.roundNanos = begunNanos;
     }
 
     synchronized void aimAt(List<Probers.Target> targets) {
@@ -197,13 +199,13 @@ final class Prober {
                 ProbeMessages.decode(reply.get(), Answer.class),
                 isMaintained.test(dir.target.node()),
                 nowNanos);
-        if (!isExcused(dir)) {
+        if (!isExcused(dir, nowNanos)) {
             path.times(large).add(nowNanos - sentNanos, nowNanos);
         }
     }
 
-    private boolean isExcused(ProbedDir dir) {
-        return dir.isYoung()
+    private boolean isExcused(ProbedDir dir, long nowNanos) {
+        return dir.isCold(Duration.ofNanos(nowNanos - begunNanos).toMillis())
                 || Peers.isBusy(
                         dir.bytesPerSecond(),
                         LongStream.concat(

@@ -185,6 +185,23 @@ class ProberTest {
     }
 
     @Test
+    void aNodeMayBeSlowForHalfAMinuteAfterItsRestart() {
+        cluster.nodes.get(0).restart();
+        fault((from, to, network, bytes) -> 50);
+        assertNobodyIsSuspected(32);
+        assertConvictedWithin(12, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
+    void nodesThatStartedTogetherAreComparedSooner() {
+        cluster = new ProbingNodes(seed, false);
+        cluster.nodes.forEach(ProbingNodes.Node::restart);
+        fault((from, to, network, bytes) -> 50);
+        assertNobodyIsSuspected(12);
+        assertConvictedWithin(12, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
     void anOlderReleaseGivesNoEvidence() {
         cluster.nodes.get(0).older = true;
         fault((from, to, network, bytes) -> 50);
