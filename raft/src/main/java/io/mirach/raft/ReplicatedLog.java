@@ -104,7 +104,7 @@ public interface ReplicatedLog<R> {
 
     /**
      * Asks this leader to hand leadership to {@code peer}; completes when done, fails with the
-     * reason.
+     * reason. Writes stop meanwhile, so a peer that lags by an election timeout is refused first.
      */
     CompletableFuture<Void> transferLeadership(UUID peer);
 

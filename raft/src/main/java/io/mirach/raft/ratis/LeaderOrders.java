@@ -5,6 +5,8 @@ import io.mirach.raft.Peer;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,18 +25,31 @@ record LeaderOrders<R>(
         RatisGroup<R> group, RaftHostConfig config, GroupThread executor, EntryTimer timer)
         implements Proposer.EntryLog<R> {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOrders.class);
+    // Ratis does not report a follower's progress.
+    private static final Duration POLL = Duration.ofMillis(10);
 
     CompletableFuture<Void> transferLeadership(UUID peer) {
         if (group.isClosing()) {
             return CompletableFuture.failedFuture(group.proposer().refused(Reason.NO_SUCH_GROUP));
         }
-        return offThread(
-                () ->
-                        transferred(
-                                group.calls()
-                                        .transferLeadership(
-                                                peer,
-                                                config.electionTimeoutMax().multipliedBy(2))));
+        long untilNanos = executor.nanoTime() + config.electionTimeoutMax().toNanos();
+        return offThread(() -> transferAt(peer, group.status().commitIndex(), untilNanos));
+    }
+
+    /** Ratis refuses writes until the successor has all entries, however long that takes. */
+    private CompletableFuture<Void> transferAt(UUID peer, long index, long untilNanos) {
+        if (group.status().followers().stream()
+                .noneMatch(each -> each.peer().equals(peer) && each.matchIndex() < index)) {
+            Duration limit = config.electionTimeoutMax().multipliedBy(2);
+            return transferred(group.calls().transferLeadership(peer, limit));
+        }
+        if (executor.nanoTime() - untilNanos >= 0) {
+            return CompletableFuture.failedFuture(
+                    new IOException(peer + " is too far behind to take over"));
+        }
+        CompletableFuture<Void> pause = new CompletableFuture<>();
+        executor.schedule(() -> pause.complete(null), POLL.toNanos());
+        return pause.thenCompose(over -> offThread(() -> transferAt(peer, index, untilNanos)));
     }
 
     private CompletableFuture<Void> transferred(CompletableFuture<RaftClientReply> replied) {

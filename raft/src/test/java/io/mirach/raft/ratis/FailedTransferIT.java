@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.raft.ratis.TestCluster.Node;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -64,11 +65,28 @@ class FailedTransferIT {
         // Now it lags, and the leader waits for it.
         get(leader.log(group).propose(command("missed")));
 
-        CompletableFuture<Void> first = leader.log(group).transferLeadership(successor.id);
+        CompletableFuture<Throwable> first =
+                ((RatisGroup<?>) leader.log(group))
+                        .calls()
+                        .transferLeadership(successor.id, Duration.ofSeconds(2))
+                        .handle(RatisCalls::failure);
         CompletableFuture<Void> second = leader.log(group).transferLeadership(other.id);
 
         assertThatThrownBy(() -> get(second)).hasMessageContaining("a previous");
-        assertThatThrownBy(() -> get(first)).hasMessageContaining("TIMED_OUT");
+        assertThat(get(first)).hasMessageContaining("TIMED_OUT");
+        assertTakesWrites();
+    }
+
+    @Test
+    void writesGoOnWhileASuccessorThatLagsIsAwaited() {
+        get(leader.log(group).propose(command("missed")));
+
+        CompletableFuture<Void> moved = leader.log(group).transferLeadership(successor.id);
+        do {
+            get(leader.log(group).propose(command("meanwhile")));
+        } while (!moved.isDone());
+
+        assertThatThrownBy(() -> get(moved)).hasMessageContaining("too far behind");
         assertTakesWrites();
     }
 

@@ -143,7 +143,8 @@ public final class ClusterMember implements AutoCloseable {
                                 config.name(),
                                 hosted::probedDirs,
                                 links.addresses()::image,
-                                hosted::awaitsMap),
+                                hosted::awaitsMap,
+ () -> !replicas.backfills().progress().isEmpty()),
                         links.probeConnections()::request,
                         threads.probes);
         this.heartbeats =

@@ -4,9 +4,11 @@ package io.mirach.server.probation;
 public enum Cause {
     /** Its node serves nothing yet, since its map is from before its start. */
     STARTING(Rank.RETURNING),
+    /** It is slow while it catches up after its start. */
+    CATCHING_UP(Rank.RETURNING),
     /** It has been opened again and again. */
     RESTARTED(Rank.RETURNING),
-    /** It answers on neither network, or is so young that one port may not be open yet. */
+    /** It answers on neither network, or has just started, so that one port may not answer yet. */
     ABSENT(Rank.UNREACHABLE),
     /** It answers on one network only. */
     CUT_OFF(Rank.UNREACHABLE),

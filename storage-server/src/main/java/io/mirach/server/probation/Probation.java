@@ -41,12 +41,14 @@ public final class Probation {
      * What it sees of its node.
      *
      * @param awaitsMap whether the node serves no blocks yet
+     * @param isBackfilled whether it receives a backfill
      */
     public record Node(
             String name,
             Supplier<Collection<? extends OwnDir>> dirs,
             Supplier<ClusterImage> image,
-            BooleanSupplier awaitsMap) {}
+            BooleanSupplier awaitsMap,
+ BooleanSupplier isBackfilled) {}
 
     private final Node node;
     private final ScheduledExecutorService thread;
@@ -113,6 +115,7 @@ public final class Probation {
                 dir.host().answerExchanges(this::answer);
             }
             known.measure();
+            known.followStart(() -> awaitsMap || node.isBackfilled().getAsBoolean());
             serving.put(dir.id(), known);
         }
         dirs = serving;
@@ -227,6 +230,7 @@ public final class Probation {
                 new Answer(
                         own.run,
                         own.ageMs(),
+ own.isCatchingUp(),
                         Ranks.of(findings()).against(probe.dataDir()),
                         own.isDoubted(probe.doubts()),
                         bytesPerSecond()),

@@ -33,12 +33,13 @@ final class ProbeMessages {
     /**
      * @param run random, drawn when the data dir is opened
      * @param ageMs since then
+     * @param catchingUp see {@link ServingDir#isCatchingUp}
      * @param findings that count against it
      * @param doubted whether a prober doubts it, so that the others look closely too
      * @param bytesPerSecond that its node moves for clients
      */
     record Answer(
-            long run, long ageMs, List<Finding> findings, boolean doubted, long bytesPerSecond) {}
+            long run, long ageMs, boolean catchingUp, List<Finding> findings, boolean doubted, long bytesPerSecond) {}
 
     private ProbeMessages() {}
 

@@ -12,7 +12,6 @@ final class ProbePath {
 
     static final long SILENT_NANOS = Duration.ofSeconds(2).toNanos();
 
-    private static final long OVERDUE_NANOS = Duration.ofMillis(200).toNanos();
     private static final long GONE_NANOS = Duration.ofSeconds(5).toNanos();
     private static final int ENOUGH_SMALL = 8;
     private static final int ENOUGH_LARGE = 4;
@@ -75,10 +74,10 @@ final class ProbePath {
                 .orElse(0);
     }
 
-    /** Whether it has just fallen silent. */
-    boolean isOverdue(long nowNanos) {
+    /** Whether it has just fallen silent for longer than a limit. */
+    boolean isOverdue(long limitNanos, long nowNanos) {
         long nanos = silentNanos(nowNanos);
-        return nanos > OVERDUE_NANOS && nanos < GONE_NANOS;
+        return nanos > limitNanos && nanos < GONE_NANOS;
     }
 
     /** When the newest probe that got an answer was sent. */

@@ -18,6 +18,7 @@ final class ProbedDir {
     // Few samples of a busy machine differ fivefold by chance, but not for long.
     private static final long SLOW_FOR_NANOS = Duration.ofSeconds(3).toNanos();
     private static final long SILENT_NANOS = ProbePath.SILENT_NANOS;
+    private static final long OVERDUE_NANOS = Duration.ofMillis(200).toNanos();
     // From this overload on, a silence has to be longer in proportion.
     private static final long SILENCE_GROWS_NANOS = Duration.ofMillis(80).toNanos();
     // Until then a process loads and compiles its code.
@@ -94,8 +95,8 @@ final class ProbedDir {
         }
     }
 
-    private boolean isYoung() {
-        return last.map(answer -> answer.ageMs() < YOUNG_MS).orElse(true);
+    private boolean isCatchingUp() {
+        return last.map(Answer::catchingUp).orElse(true);
     }
 
     /** Whether its delays may be those of a start. Nodes that started together compare sooner. */
@@ -125,8 +126,9 @@ final class ProbedDir {
      * @param peers the dirs of other nodes that this prober probes
      */
     void judge(List<ProbedDir> peers, long nowNanos) {
+        long overdueNanos = stretched(OVERDUE_NANOS, overloadNanos(peers, nowNanos), SLOW_NANOS);
         boolean overdue =
-                silence.isEmpty() && paths.stream().anyMatch(path -> path.isOverdue(nowNanos));
+                silence.isEmpty() && paths.stream().anyMatch(path -> path.isOverdue(overdueNanos, nowNanos));
         Measure latest = times -> times.lastNanos(nowNanos);
         Measure rough = times -> times.roughNanos(nowNanos);
         Measure mean = times -> times.meanNanos(nowNanos);
@@ -147,7 +149,7 @@ final class ProbedDir {
                 && paths.stream().anyMatch(p -> p.silentNanos(nowNanos) >= SILENT_NANOS)) {
             return;
         }
-        if (silence.isPresent() && !isYoung()) {
+        if (silence.isPresent() && !isCatchingUp()) {
             evidence = Optional.of(new Evidence(Cause.WAS_SILENT, silence.get().text(), nowNanos));
             // Alone, this verdict does nothing; and the dir cannot have confirmed it.
             faults.extend(nowNanos);
@@ -203,7 +205,7 @@ final class ProbedDir {
                 other.answeredNanos().stream()
                                 .anyMatch(at -> path.silentNanos(at) >= SILENT_NANOS / 2)
                         && other.silentNanos(nowNanos) < SILENT_NANOS;
-        return otherAnswers && !isYoung()
+        return otherAnswers && !isCatchingUp()
                 ? new Evidence(
                         Cause.CUT_OFF,
                         "gave no answer on %s for %d s, though it answered on %s"
@@ -216,7 +218,7 @@ final class ProbedDir {
     boolean answersOnlyBeside(Network network, long forNanos, long nowNanos) {
         ProbePath path = path(network);
         ProbePath other = paths.get(1 - paths.indexOf(path));
-        return !isYoung()
+        return !isCatchingUp()
                 && other.silentNanos(nowNanos) < SILENT_NANOS
                 && path.silentNanosBeside(other) >= forNanos;
     }
@@ -249,7 +251,8 @@ final class ProbedDir {
 
     /** Terms that one prober gave for chance delays would grow, and in the end meet another's. */
     private void suspect(String text, long nowNanos) {
-        evidence = Optional.of(new Evidence(Cause.SLOW_ANSWERS, text, nowNanos));
+        Cause cause = isCatchingUp() ? Cause.CATCHING_UP : Cause.SLOW_ANSWERS;
+        evidence = Optional.of(new Evidence(cause, text, nowNanos));
         if (last.stream()
                 .flatMap(answer -> answer.findings().stream())
                 .anyMatch(finding -> finding.cause().isSuspicion())) {

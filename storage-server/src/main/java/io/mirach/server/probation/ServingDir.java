@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,12 +26,15 @@ final class ServingDir {
     // Nodes that start together get their maps a moment apart, which should move no leader.
     private static final long FIRST_ATTEMPT_NANOS = Duration.ofSeconds(3).toNanos();
 
+    private static final long SETTLES_NANOS = Duration.ofSeconds(30).toNanos();
+
     final OwnDir dir;
     final RecentOffers offers = new RecentOffers();
     final long run = Scheduler.random().nextLong();
     private final long openedNanos = Scheduler.nanoTime();
     private volatile ProbationReport.Reads reads;
     private volatile long doubtedUntilNanos = openedNanos;
+    private volatile long behindNanos = openedNanos;
     private long measuredNanos = openedNanos;
     private long measuredBytes;
     private CompletableFuture<?> attempt = CompletableFuture.completedFuture(null);
@@ -46,6 +50,20 @@ final class ServingDir {
 
     long ageMs() {
         return Duration.ofNanos(Scheduler.nanoTime() - openedNanos).toMillis();
+    }
+
+    /** From its opening, until its node has served without a backfill for a while. */
+    boolean isCatchingUp() {
+        return Scheduler.nanoTime() - behindNanos < SETTLES_NANOS;
+    }
+
+    /**
+     * @param isBehind whether its node serves nothing yet, or receives a backfill
+     */
+    void followStart(BooleanSupplier isBehind) {
+        if (isCatchingUp() && isBehind.getAsBoolean()) {
+            behindNanos = Scheduler.nanoTime();
+        }
     }
 
     ProbationReport.Reads reads() {

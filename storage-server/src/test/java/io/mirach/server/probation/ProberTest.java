@@ -198,7 +198,19 @@ class ProberTest {
         cluster.nodes.forEach(ProbingNodes.Node::restart);
         fault((from, to, network, bytes) -> 50);
         assertNobodyIsSuspected(12);
-        assertConvictedWithin(12, Cause.SLOW_ANSWERS);
+        assertConvictedWithin(12, Cause.CATCHING_UP);
+        assertThat(cluster.causes(0)).containsExactly(Cause.SLOW_ANSWERS);
+    }
+
+    @Test
+    void aNodeThatIsSlowWhileItCatchesUpLeadsNothingButEarnsNeitherWarningNorTerm() {
+        cluster.nodes.get(0).backfilled = true;
+        fault((from, to, network, bytes) -> 50);
+        assertConvictedWithin(15, Cause.CATCHING_UP);
+        assertThat(cluster.causes(0)).noneMatch(Cause::warns);
+
+        heal();
+        assertThat(secondsUntilRelease()).isLessThan(16);
     }
 
     @Test

@@ -32,6 +32,7 @@ final class ProbingNodes {
         long openedNanos = -60_000_000_000L;
         long doubtedUntilNanos;
         long bytesPerSecond;
+        boolean backfilled;
         boolean older;
         boolean maintained;
 
@@ -87,6 +88,7 @@ final class ProbingNodes {
                     new Answer(
                             run,
                             (nowNanos - openedNanos) / 1_000_000,
+                            backfilled || nowNanos - openedNanos < 30_000_000_000L,
                             findings(),
                             nowNanos < doubtedUntilNanos,
                             bytesPerSecond),
