@@ -10,6 +10,8 @@ import io.netty.channel.ChannelFactory;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.BytesValue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +27,7 @@ class PeerLinkTest {
         channel.finishAndReleaseAll();
     }
 
-    private PeerLink connect() {
+    private PeerLink connect(String welcome) {
         channel.freezeTime();
         channel.deregister();
         channel.runPendingTasks();
@@ -52,9 +54,8 @@ class PeerLinkTest {
                         true);
         link.callIfKnown(PeerFrame.HISTORY, PeerFrame.PADDING);
         channel.runPendingTasks();
-        // As an older release greets: no probe waits for an answer.
         channel.writeInbound(
-                PeerFrame.text(channel.alloc(), PeerFrame.WELCOME, PeerFrame.VERSION, ""));
+                PeerFrame.text(channel.alloc(), PeerFrame.WELCOME, PeerFrame.VERSION, welcome));
         return link;
     }
 
@@ -78,11 +79,37 @@ class PeerLinkTest {
 
     @Test
     void lessMayWaitTheMoreReplicasTheNodeHas() {
-        PeerLink link = connect();
+        // As an older release greets: no probe waits for an answer.
+        PeerLink link = connect("");
         assertThat(bytesUntilFull(link)).isEqualTo(2 << 20);
         openReplicas(16);
         assertThat(bytesUntilFull(link)).isEqualTo(256 << 10);
         openReplicas(1000);
         assertThat(bytesUntilFull(link)).isEqualTo(64 << 10);
+    }
+
+    /** The turn would end with it, and nobody would call the senders that wait behind it. */
+    @Test
+    void anErrorInASendersTurnEndsTheConnection() {
+        PeerLink link = connect("\1");
+        link.call(PeerFrame.APPEND, BytesValue.of(ByteString.copyFrom(new byte[3 << 20])));
+        channel.runPendingTasks();
+        PeerLink.User failing =
+                new PeerLink.User() {
+                    @Override
+                    public void ready() {
+                        throw new OutOfMemoryError("no direct memory for a frame");
+                    }
+
+                    @Override
+                    public void lost() {}
+                };
+        assertThat(link.takeTurn(failing)).isFalse();
+        assertThat(link.isUp()).isTrue();
+
+        // The mark follows the probe, the history and the entries.
+        channel.writeInbound(PeerFrame.text(channel.alloc(), PeerFrame.REPLY, 4, ""));
+
+        assertThat(link.isUp()).isFalse();
     }
 }

@@ -20,13 +20,16 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -236,6 +239,28 @@ class PeerRpcTest {
             assertThatThrownBy(() -> asking.requestVote(vote(answerer)))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("no connection");
+        }
+    }
+
+    @Test
+    void theTimeLimitOfAnEarlierGreetingEndsNoLaterConnection() throws IOException {
+        try (ServerSocket mute = new ServerSocket(0, 2, InetAddress.getLoopbackAddress())) {
+            PeerRpc asking = rpc(asker, LoopbackPorts.findFree(1));
+            knows(asking, answerer, mute.getLocalPort());
+            RequestVoteRequestProto vote = vote(answerer);
+            Callable<Void> endTheFirst =
+                    () -> {
+                        mute.accept().close();
+                        return null;
+                    };
+            asking.answeringLoop().schedule(endTheFirst, 1500, TimeUnit.MILLISECONDS);
+            assertThatThrownBy(() -> asking.requestVote(vote)).isInstanceOf(IOException.class);
+
+            long begunNanos = System.nanoTime();
+            assertThatThrownBy(() -> asking.requestVote(vote)).isInstanceOf(IOException.class);
+
+            assertThat(Duration.ofNanos(System.nanoTime() - begunNanos))
+                    .isGreaterThanOrEqualTo(Duration.ofSeconds(3));
         }
     }
 
