@@ -278,7 +278,10 @@ final class PeerLink {
                         channel.writeAndFlush(
                                 PeerFrame.hello(channel.alloc(), settings.peerId(), peer),
                                 channel.voidPromise());
-                        loop.schedule(reader::greetedInTime, SILENCE_NANOS, TimeUnit.NANOSECONDS);
+                        loop.schedule(
+                                () -> reader.greetedInTime(connected.channel()),
+                                SILENCE_NANOS,
+                                TimeUnit.NANOSECONDS);
                     } else {
                         down(connected.channel(), done.cause().getMessage());
                     }
@@ -393,9 +396,9 @@ final class PeerLink {
     private final class Reader extends FrameReader {
         private boolean greeted;
 
-        void greetedInTime() {
-            if (!greeted && state == State.CONNECTING) {
-                down(channel, "it does not greet");
+        void greetedInTime(Channel own) {
+            if (!greeted) {
+                down(own, "it does not greet");
             }
         }
 
