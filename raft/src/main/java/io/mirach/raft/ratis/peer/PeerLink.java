@@ -248,14 +248,23 @@ final class PeerLink {
         }
     }
 
+    /** A future would swallow a sender's error, and the senders behind it would wait for ever. */
     private void sendMark(UnreadBytes.Mark mark) {
-        CompletableFuture<byte[]> echo = new CompletableFuture<>();
-        echo.thenRun(
-                () -> {
-                    unread.answered(mark, System.nanoTime());
-                    turns.call();
+        send(
+                PeerFrame.PROBE,
+                PeerFrame.NOTHING,
+                new Answer() {
+                    @Override
+                    public void reply(byte[] body) {
+                        unread.answered(mark, System.nanoTime());
+                        turns.call();
+                    }
+
+                    @Override
+                    public void failed(IOException cause) {
+                        // The link is lost, and the next connection counts anew.
+                    }
                 });
-        send(PeerFrame.PROBE, PeerFrame.NOTHING, new Awaited(echo));
     }
 
     private void connect() {
