@@ -33,13 +33,12 @@ record LeaderOrders<R>(
             return CompletableFuture.failedFuture(group.proposer().refused(Reason.NO_SUCH_GROUP));
         }
         long untilNanos = executor.nanoTime() + config.electionTimeoutMax().toNanos();
-        return offThread(() -> transferAt(peer, group.status().commitIndex(), untilNanos));
+        return offThread(() -> transferAt(peer, group.view().commitIndex(), untilNanos));
     }
 
     /** Ratis refuses writes until the successor has all entries, however long that takes. */
     private CompletableFuture<Void> transferAt(UUID peer, long index, long untilNanos) {
-        if (group.status().followers().stream()
-                .noneMatch(each -> each.peer().equals(peer) && each.matchIndex() < index)) {
+        if (!group.view().lacks(peer, index)) {
             Duration limit = config.electionTimeoutMax().multipliedBy(2);
             return transferred(group.calls().transferLeadership(peer, limit));
         }

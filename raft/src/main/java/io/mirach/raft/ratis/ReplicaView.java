@@ -188,6 +188,14 @@ final class ReplicaView {
                 || appender.status(peer).lastContactMs() > division.properties().maxRpcTimeoutMs();
     }
 
+    /** Whether this replica leads, and a follower has yet to acknowledge an entry. */
+    boolean lacks(UUID peer, long index) {
+        PeerAppender appender = appenders.get(peer);
+        return appender != null
+                && appender.isRunning()
+                && appender.getFollower().getMatchIndex() < index;
+    }
+
     /** See {@code LeaseSubject.configurations}. */
     List<Set<UUID>> configurations() {
         RaftConfiguration configuration = division.getRaftConf();
