@@ -27,8 +27,24 @@ public final class HeardFindings {
         if (findings.isEmpty()) {
             bySource.remove(source);
         } else {
-            bySource.put(source, new Told(findings, nowNanos));
+            List<Finding> bounded = findings.stream().map(HeardFindings::bounded).toList();
+            bySource.put(source, new Told(bounded, nowNanos));
         }
+    }
+
+    /** Its times are another node's word. A very negative one would overflow as it ages. */
+    private static Finding bounded(Finding told) {
+        return new Finding(
+                told.dataDir(),
+                told.cause(),
+                told.evidence(),
+                withinLongestTerm(told.leftMs()),
+                withinLongestTerm(told.activeMs()),
+                told.groups());
+    }
+
+    private static long withinLongestTerm(long ms) {
+        return Math.max(0, Math.min(ms, ProbationTerm.LONGEST.toMillis()));
     }
 
     public void clear() {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 public final class ProbationTerm {
     public static final Duration FIRST = Duration.ofSeconds(30);
     static final Duration FORGOTTEN_AFTER = Duration.ofHours(1);
-    private static final Duration LONGEST = Duration.ofMinutes(15);
+    static final Duration LONGEST = Duration.ofMinutes(15);
 
     // 0 until there was a fault.
     private long lengthNanos;
