@@ -1,5 +1,6 @@
 package io.mirach.server.chunk;
 
+import static io.mirach.server.Fakes.fake;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -25,7 +26,6 @@ import io.mirach.server.store.StoreTampering;
 import io.mirach.server.store.copy.BlockCopy;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +35,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -195,14 +194,6 @@ class BackfillsTest {
                             .equals(leader.replica.machine.appliedPosition())
                     && !isMixed();
         }
-    }
-
-    private static <T> T fake(Class<T> type, BiFunction<String, Object[], Object> answer) {
-        return type.cast(
-                Proxy.newProxyInstance(
-                        type.getClassLoader(),
-                        new Class<?>[] {type},
-                        (self, method, arguments) -> answer.apply(method.getName(), arguments)));
     }
 
     private ReplicatedLog.LogPin pin() {

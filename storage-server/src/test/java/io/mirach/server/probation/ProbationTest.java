@@ -1,0 +1,135 @@
+package io.mirach.server.probation;
+
+import static io.mirach.server.probation.LeadingDir.META;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.trust.Caller;
+import io.mirach.protocol.Opcode;
+import io.mirach.server.ManualClock;
+import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.probation.ProbeMessages.Probe;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Of node 1, which leads all groups. */
+class ProbationTest {
+    private static final Optional<PlacementGroupId> PG1 = Optional.of(new PlacementGroupId(1));
+    private static final ClusterImage IMAGE =
+            MetaFixtures.after(MetaFixtures.form()).image().orElseThrow();
+
+    @RegisterExtension final ManualClock clock = new ManualClock();
+
+    private final LeadingDir dir = new LeadingDir();
+    private boolean awaitsMap = true;
+    private Probation probation;
+
+    @BeforeEach
+    void start() {
+        probation =
+                new Probation(
+                        new Probation.Node(
+                                "node-1",
+                                () -> List.of(dir),
+                                () -> IMAGE,
+                                () -> awaitsMap,
+                                () -> false),
+                        (address, opcode, body, timeout) -> answer(body),
+                        clock.thread());
+        probation.start();
+        clock.passMs(0);
+    }
+
+    private CompletableFuture<ByteBuf> answer(ByteBuf probe) {
+        return CompletableFuture.completedFuture(
+                Unpooled.wrappedBuffer(dir.answerOfFollower(ProbeChannel.take(probe))));
+    }
+
+    private void hearLeader(boolean older) {
+        probation.heardLeader("node-2", older ? Optional.empty() : Optional.of(List.of()));
+    }
+
+    private void hearVerdict(String prober) {
+        Finding slow = Finding.of(dir.id(), Cause.SLOW_ANSWERS, "is slow", 60_000);
+        byte[] probe = ProbeMessages.encode(new Probe(prober, dir.id(), List.of(slow), false), 0);
+        probation
+                .handlers()
+                .get(Opcode.PROBE)
+                .handle(Caller.anyone(""), Unpooled.wrappedBuffer(probe))
+                .join()
+                .release();
+    }
+
+    /** By which its replica stands last in elections, unless it is sound. */
+    private Rank rank(Optional<PlacementGroupId> group) {
+        return dir.ranks.of(dir.id(), group);
+    }
+
+    @Test
+    void aDirIsOnProbationUntilItsNodeServesButNotInTheMetaGroup() {
+        assertThat(rank(PG1)).isEqualTo(Rank.RETURNING);
+        clock.passMs(60_000);
+        assertThat(rank(PG1)).isEqualTo(Rank.RETURNING);
+        assertThat(rank(Optional.empty())).isEqualTo(Rank.SOUND);
+        assertThat(probation.report().own())
+                .extracting(Finding::cause)
+                .containsExactly(Cause.STARTING);
+
+        awaitsMap = false;
+        hearLeader(false);
+        clock.passMs(0);
+        assertThat(rank(PG1)).isEqualTo(Rank.SOUND);
+        assertThat(probation.report().own()).isEmpty();
+    }
+
+    @Test
+    void aDirThatServesNothingKeepsItsGroupsForThreeSecondsAndTheMetaGroupForLonger() {
+        clock.passMs(2_999);
+        assertThat(dir.offers).isEmpty();
+        clock.passMs(2_000);
+        assertThat(dir.offers).containsOnlyKeys(1, 2, 3);
+    }
+
+    @Test
+    void theSecondProbersVerdictMovesAllGroupsAtOnce() {
+        awaitsMap = false;
+        hearVerdict("node-2");
+        clock.passMs(10_000);
+        assertThat(dir.offers).isEmpty();
+
+        hearVerdict("node-3");
+        clock.passMs(0);
+        assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
+    }
+
+    @Test
+    void whileAnOlderReleaseLeadsTheMetaGroupADirStandsLastButHandsNothingOver() {
+        awaitsMap = false;
+        hearLeader(true);
+        hearVerdict("node-2");
+        hearVerdict("node-3");
+        clock.passMs(10_000);
+        assertThat(rank(PG1)).isEqualTo(Rank.SLOW);
+        assertThat(dir.offers).isEmpty();
+
+        hearLeader(false);
+        clock.passMs(2_000);
+        assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
+    }
+
+    @Test
+    void aNodeThatStopsHandsOverUnderAnOlderReleaseToo() {
+        awaitsMap = false;
+        hearLeader(true);
+
+        assertThat(probation.leave()).isCompleted();
+        assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
+    }
+}
