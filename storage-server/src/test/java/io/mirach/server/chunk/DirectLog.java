@@ -20,6 +20,7 @@ import java.util.function.LongSupplier;
 /** A log without peers: what is proposed is applied, at once or when the test says so. */
 public final class DirectLog implements ReplicatedLog<ChunkReply> {
     volatile long throttledTo;
+    volatile boolean hurried;
 
     private record Proposal(ByteBuf command, CompletableFuture<ChunkReply> reply) {}
 
@@ -158,5 +159,10 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
     @Override
     public void throttle(long bytesPerSecond) {
         throttledTo = bytesPerSecond;
+    }
+
+    @Override
+    public void hurry() {
+        hurried = true;
     }
 }

@@ -266,4 +266,27 @@ class ProgressHealthTest {
         assertThat(PlacementDriver.plan(IMAGE, sight()))
                 .hasAtLeastOneElementOfType(GroupStep.MoveLeader.class);
     }
+
+    @Test
+    void aBackfillThatCannotFinishIsNamedButNotOneThatRunsOrWaits() {
+        pass(1);
+
+        assertThat(tooSlow(3, Optional.of("it is outrun")))
+                .containsExactly("the backfill of pg1 on node node-2 cannot finish: it is outrun");
+        assertThat(tooSlow(3, Optional.empty())).isEmpty();
+        assertThat(tooSlow(0, Optional.of("its leader is not known"))).isEmpty();
+    }
+
+    private List<String> tooSlow(int round, Optional<String> problem) {
+        NodeHeartbeat.Backfill backfill =
+                new NodeHeartbeat.Backfill(
+                        dir(2), GROUP, round, 1, 9, 4096, Optional.of(true), problem);
+        seen.heard(
+                TestRecords.heartbeat(
+                        node(2), List.of(), heartbeat(2).replicas(), List.of(backfill)));
+        return status().reasons().stream()
+                .filter(reason -> reason.code().equals("BACKFILL_TOO_SLOW"))
+                .map(StatusView.Reason::detail)
+                .toList();
+    }
 }
