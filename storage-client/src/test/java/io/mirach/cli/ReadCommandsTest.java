@@ -223,6 +223,15 @@ class ReadCommandsTest extends CliOnFakeServer {
     }
 
     @Test
+    void dfShowsADiskWithoutUsableSpaceAsDownAndNotAsFull() {
+        Optional<UsableSpace> none = Optional.of(UsableSpace.NONE);
+        DfView.Row row = new DfView.Row("node-1", ID, "/d/1", 10, 4, 5, DfView.Fill.OK, none);
+        server.on(
+                "GET /v1/df", new DfView(new StatusView.Capacity(0, 0, 0, none), 0, List.of(row)));
+        assertThat(run("df").out()).containsPattern("node-1 .* - +DOWN").doesNotContain("%");
+    }
+
+    @Test
     void pgLsShowsLeaderTermIndexAndWhoIsBehind() {
         server.on(
                 "GET /v1/pgs",

@@ -2,18 +2,23 @@ package io.mirach.server.admin.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.admin.DfView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.UsableSpace;
+import io.mirach.admin.watch.OverviewView;
 import io.mirach.model.Pool;
 import io.mirach.server.TestRecords;
+import io.mirach.server.admin.leader.SpaceReport;
 import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
+import io.mirach.server.history.LoadHistory;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.store.space.Room;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Capacity and its warnings, on file systems of 100 GiB. */
@@ -79,6 +84,40 @@ class CapacityTest extends HeardCluster {
                                 200 * GIB,
                                 200 * GIB,
                                 Optional.of(new UsableSpace(340 * GIB, 18 * GIB, 322 * GIB))));
+    }
+
+    @Test
+    void theDiskOfANodeThatIsDownHasARowButIsInNoTotal() {
+        live(6);
+        heardWith10GibUsed(1, 2, 3);
+        assertThat(usable().totalBytes()).isEqualTo(255 * GIB);
+
+        nowNanos += TimeUnit.SECONDS.toNanos(6);
+        heardWith10GibUsed(1, 2);
+        UsableSpace ofOne = new UsableSpace(85 * GIB, 6 * GIB, 79 * GIB);
+        Optional<UsableSpace> ofTwo = Optional.of(ofOne.plus(ofOne));
+        DfView df = new SpaceReport(image(), seen).df();
+        assertThat(df.rows().stream().map(row -> row.usable().orElseThrow()).toList())
+                .containsExactly(ofOne, ofOne, UsableSpace.NONE);
+        assertThat(df.totals())
+                .isEqualTo(new StatusView.Capacity(200 * GIB, 20 * GIB, 180 * GIB, ofTwo));
+        assertThat(status().capacity()).isEqualTo(df.totals());
+        assertThat(warnings()).isEmpty();
+
+        // The overview must not take the missing disk for a full one.
+        OverviewView.Space space =
+                Forecast.of(df, new LoadHistory.Growth(2 * GIB, TimeUnit.HOURS.toMillis(1)));
+        assertThat(space.usable()).isEqualTo(ofTwo);
+        assertThat(space.fullInMs()).hasValue(TimeUnit.HOURS.toMillis(79));
+
+        heardWith10GibUsed(3);
+        assertThat(usable().totalBytes()).isEqualTo(255 * GIB);
+    }
+
+    private void heardWith10GibUsed(int... nodes) {
+        for (int number : nodes) {
+            heardOn(number, "a", dir(number, 10, 90, Room.AMPLE));
+        }
     }
 
     private void live(long gib) {
