@@ -15,6 +15,9 @@ import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.probation.Cause;
+import io.mirach.server.probation.Finding;
+import io.mirach.server.probation.Ranks;
 import io.mirach.server.store.space.Room;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
@@ -26,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class NodeMetricsTest {
@@ -158,6 +162,27 @@ class NodeMetricsTest {
                         "mirach_dir_used_bytes{dir=\"/a \\\"b\\\"\\\\c\"} 3.0",
                         "mirach_dir_available_bytes{dir=\"/a \\\"b\\\"\\\\c\"} 5.0",
                         "mirach_dir_room_is_low{dir=\"/a \\\"b\\\"\\\\c\"} 1.0");
+    }
+
+    @Test
+    void theMetaLeaderCountsDisksOnProbationByNodeAndByCausesThatWarn() {
+        ClusterImage image = MetaFixtures.after(MetaFixtures.form()).image().orElseThrow();
+        Finding slow = Finding.of(MetaFixtures.dir(1), Cause.SLOW_DISK, "", 1);
+        Finding starting = Finding.of(MetaFixtures.dir(2), Cause.STARTING, "", 1);
+        Finding absent = Finding.of(MetaFixtures.dir(3), Cause.ABSENT, "", 1);
+        AtomicReference<Optional<Ranks>> ranks =
+                new AtomicReference<>(Optional.of(Ranks.of(List.of(slow, starting, absent))));
+        metrics.showProbation(ranks::get, () -> image);
+
+        assertThat(text())
+                .contains(
+                        "mirach_disks_on_probation{cause=\"SLOW_DISK\",node=\"node-1\"} 1.0",
+                        "mirach_disks_on_probation{cause=\"CUT_OFF\",node=\"node-1\"} 0.0",
+                        "mirach_disks_on_probation{cause=\"SLOW_DISK\",node=\"node-2\"} 0.0")
+                .doesNotContain("cause=\"STARTING\"", "cause=\"ABSENT\"");
+
+        ranks.set(Optional.empty());
+        assertThat(text()).doesNotContain("mirach_disks_on_probation{");
     }
 
     private static NodeHeartbeat.ReplicaReport replica(UUID group, ReplicaStatus.Role role) {
