@@ -144,7 +144,7 @@ public final class ClusterMember implements AutoCloseable {
                                 hosted::probedDirs,
                                 links.addresses()::image,
                                 hosted::awaitsMap,
- () -> !replicas.backfills().progress().isEmpty()),
+                                () -> !replicas.backfills().progress().isEmpty()),
                         links.probeConnections()::request,
                         threads.probes);
         this.heartbeats =

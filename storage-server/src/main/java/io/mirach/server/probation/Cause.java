@@ -3,7 +3,7 @@ package io.mirach.server.probation;
 /** Why a data dir is on probation. The names go over the wire, so a new one needs a level. */
 public enum Cause {
     /** Its node serves nothing yet, since its map is from before its start. */
-    STARTING(Rank.RETURNING),
+    STARTING(Rank.UNREACHABLE),
     /** It is slow while it catches up after its start. */
     CATCHING_UP(Rank.RETURNING),
     /** It has been opened again and again. */
@@ -30,7 +30,7 @@ public enum Cause {
 
     /** Whether an operator should look. A node that starts or is down is reported otherwise. */
     public boolean warns() {
-        return rank != Rank.RETURNING && this != ABSENT;
+        return rank != Rank.RETURNING && this != STARTING && this != ABSENT;
     }
 
     /** Whether probes found a node that runs and serves badly. Other checks report the rest. */

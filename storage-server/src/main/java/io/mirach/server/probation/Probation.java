@@ -48,7 +48,7 @@ public final class Probation {
             Supplier<Collection<? extends OwnDir>> dirs,
             Supplier<ClusterImage> image,
             BooleanSupplier awaitsMap,
- BooleanSupplier isBackfilled) {}
+            BooleanSupplier isBackfilled) {}
 
     private final Node node;
     private final ScheduledExecutorService thread;
@@ -230,7 +230,7 @@ public final class Probation {
                 new Answer(
                         own.run,
                         own.ageMs(),
- own.isCatchingUp(),
+                        own.isCatchingUp(),
                         Ranks.of(findings()).against(probe.dataDir()),
                         own.isDoubted(probe.doubts()),
                         bytesPerSecond()),

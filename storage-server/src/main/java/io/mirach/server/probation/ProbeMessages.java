@@ -39,7 +39,12 @@ final class ProbeMessages {
      * @param bytesPerSecond that its node moves for clients
      */
     record Answer(
-            long run, long ageMs, boolean catchingUp, List<Finding> findings, boolean doubted, long bytesPerSecond) {}
+            long run,
+            long ageMs,
+            boolean catchingUp,
+            List<Finding> findings,
+            boolean doubted,
+            long bytesPerSecond) {}
 
     private ProbeMessages() {}
 

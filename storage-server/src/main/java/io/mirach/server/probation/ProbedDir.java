@@ -128,7 +128,8 @@ final class ProbedDir {
     void judge(List<ProbedDir> peers, long nowNanos) {
         long overdueNanos = stretched(OVERDUE_NANOS, overloadNanos(peers, nowNanos), SLOW_NANOS);
         boolean overdue =
-                silence.isEmpty() && paths.stream().anyMatch(path -> path.isOverdue(overdueNanos, nowNanos));
+                silence.isEmpty()
+                        && paths.stream().anyMatch(path -> path.isOverdue(overdueNanos, nowNanos));
         Measure latest = times -> times.lastNanos(nowNanos);
         Measure rough = times -> times.roughNanos(nowNanos);
         Measure mean = times -> times.meanNanos(nowNanos);

@@ -98,7 +98,9 @@ final class Prober {
                         .map(dir -> dir.target.node())
                         .distinct()
                         .count();
-        return nodes > 1 && dirs.values().stream().allMatch(dir -> dir.path(network).silentNanos(now) >= limitNanos);
+        return nodes > 1
+                && dirs.values().stream()
+                        .allMatch(dir -> dir.path(network).silentNanos(now) >= limitNanos);
     }
 
     /** Judges, and sends what is due. Returns the milliseconds until the next call. */

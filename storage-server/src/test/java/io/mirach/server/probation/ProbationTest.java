@@ -74,9 +74,9 @@ class ProbationTest {
 
     @Test
     void aDirIsOnProbationUntilItsNodeServesButNotInTheMetaGroup() {
-        assertThat(rank(PG1)).isEqualTo(Rank.RETURNING);
+        assertThat(rank(PG1)).isEqualTo(Rank.UNREACHABLE);
         clock.passMs(60_000);
-        assertThat(rank(PG1)).isEqualTo(Rank.RETURNING);
+        assertThat(rank(PG1)).isEqualTo(Rank.UNREACHABLE);
         assertThat(rank(Optional.empty())).isEqualTo(Rank.SOUND);
         assertThat(probation.report().own())
                 .extracting(Finding::cause)

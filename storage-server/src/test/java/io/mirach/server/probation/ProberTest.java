@@ -142,7 +142,8 @@ class ProberTest {
 
         cluster.wire = (from, to, network, bytes) -> 300;
         cluster.pass(20);
-        cluster.wire = (from, to, network, bytes) -> to == 0 && network != Network.CLIENT ? 4000 : 300;
+        cluster.wire =
+                (from, to, network, bytes) -> to == 0 && network != Network.CLIENT ? 4000 : 300;
         assertNobodyIsSuspected(60);
 
         cluster.wire = (from, to, network, bytes) -> to == 0 ? 900 : 35;

@@ -203,7 +203,7 @@ final class PeerServer {
             }
             switch (kind) {
                 case PeerFrame.APPEND -> append(call, body);
-                case PeerFrame.PROBE -> 
+                case PeerFrame.PROBE ->
                         reply(call, body.length == 0 ? PeerFrame.NOTHING : PeerFrame.PADDING);
                 case PeerFrame.EXCHANGE -> exchange(call, body);
                 case PeerFrame.HISTORY -> {

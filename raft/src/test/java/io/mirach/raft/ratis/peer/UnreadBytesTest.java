@@ -29,7 +29,8 @@ class UnreadBytesTest {
                 nowNanos = next.atNanos();
                 unread.answered(next.mark(), nowNanos);
             }
-            readerFreeNanos = Math.max(readerFreeNanos, nowNanos) + 1000 * MILLI / peersMibPerSecond;
+            readerFreeNanos =
+                    Math.max(readerFreeNanos, nowNanos) + 1000 * MILLI / peersMibPerSecond;
             longestNanos = Math.max(longestNanos, readerFreeNanos - nowNanos);
             answers.add(
                     new Answer(

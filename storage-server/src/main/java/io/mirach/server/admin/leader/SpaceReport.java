@@ -64,7 +64,7 @@ public record SpaceReport(ClusterImage image, NodeObservations seen) {
                 dir.capacityBytes(),
                 dir.usedBytes(),
                 dir.availableBytes(),
-                fill(dir, usable),
+                seen.isUp(node.name()) ? fill(dir, usable) : DfView.Fill.OK,
                 Optional.of(usable.of(dir.dataDir())));
     }
 

@@ -210,6 +210,8 @@ public final class ChunkService implements AutoCloseable {
         return zero(request)
                 .thenApply(
                         done -> {
+                            groups.wrote(
+                                    request.placementGroup(), Scheduler.nanoTime() - begunNanos);
                             times.answered(
                                     request.identity().volume(),
                                     VolumeTimes.Kind.ZERO,

@@ -114,6 +114,15 @@ class CapacityTest extends HeardCluster {
         assertThat(usable().totalBytes()).isEqualTo(255 * GIB);
     }
 
+    @Test
+    void aDiskThatWasFullStopsNoWritesOnceItsNodeIsDown() {
+        heardOn(3, "a", dir(3, 99, 1, Room.LOW));
+        nowNanos += TimeUnit.SECONDS.toNanos(6);
+        heardWith10GibUsed(1, 2);
+
+        assertThat(warnings()).isEmpty();
+    }
+
     private void heardWith10GibUsed(int... nodes) {
         for (int number : nodes) {
             heardOn(number, "a", dir(number, 10, 90, Room.AMPLE));
