@@ -305,13 +305,15 @@ final class ChaosRun {
             scene.workload().setCalm(false);
             scene.cluster().awaitServing();
             scene.workload().confirmAll();
+            long readNanos = history.longestReadNanos();
             Duration pause = Duration.ofNanos(history.takeLongestWriteNanos());
+            Duration wait = Duration.ofNanos(Math.max(readNanos, pause.toNanos()));
             scene.workload().setCalm(true);
             List<Violation> found = new ArrayList<>();
-            if (fault.longestWait().filter(limit -> pause.compareTo(limit) >= 0).isPresent()) {
+            if (fault.longestWait().filter(limit -> wait.compareTo(limit) >= 0).isPresent()) {
                 found.add(
                         new Violation(
-                                "a write waited " + pause.toMillis() + " ms: " + what, List.of()));
+                                "a request waited " + wait.toMillis() + " ms: " + what, List.of()));
             }
             if (filler.isPresent()) {
                 filler.get().check();

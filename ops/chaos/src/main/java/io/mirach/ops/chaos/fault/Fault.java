@@ -60,7 +60,7 @@ public interface Fault {
         return false;
     }
 
-    /** A write that waits so long fails the run, as a wrong byte does. */
+    /** A request that waits so long fails the run, as a wrong byte does. */
     default Optional<Duration> longestWait() {
         return Optional.empty();
     }

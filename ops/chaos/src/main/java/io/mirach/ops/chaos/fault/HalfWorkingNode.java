@@ -17,8 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A leader half works, and stays so until it leads nothing and status names it. No write may wait
- * 10 s, and no recovery may be advised.
+ * A leader half works, and stays so until it leads nothing and status names it. No request may
+ * wait 10 s, and no recovery may be advised.
  *
  * @param code of the health check that must name the node
  */
@@ -27,7 +27,7 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
         implements Fault {
     static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
     private static final Duration NAMED_WITHIN = Duration.ofSeconds(30);
-    // Longer than any write may wait.
+    // Longer than any request may wait.
     private static final Duration LASTS_AT_LEAST = Duration.ofSeconds(12);
     // Until then a node is neither suspected nor compared with. Its clock is this machine's.
     private static final long YOUNG_MS = 35_000;

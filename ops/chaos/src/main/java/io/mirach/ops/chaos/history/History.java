@@ -39,6 +39,7 @@ public final class History {
     private long answeredReads;
     private long markNanos;
     private long longestWriteNanos;
+    private long longestReadNanos;
 
     public History(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
@@ -83,6 +84,14 @@ public final class History {
                 longestWriteNanos =
                         Math.max(longestWriteNanos, now - Math.max(startNanos, markNanos));
                 ended.add(operation(value, true, ++lastTick, now));
+            }
+        }
+
+        /** This read's client follows the leader as a guest's does, so its wait counts. */
+        public void timeRead() {
+            synchronized (History.this) {
+                longestReadNanos =
+                        Math.max(longestReadNanos, now() - Math.max(startNanos, markNanos));
             }
         }
 
@@ -186,8 +195,14 @@ public final class History {
     public synchronized long takeLongestWriteNanos() {
         long longest = longestWriteNanos;
         longestWriteNanos = 0;
+        longestReadNanos = 0;
         markNanos = now();
         return longest;
+    }
+
+    /** Of {@link Call#timeRead timed reads}, since {@link #takeLongestWriteNanos}. */
+    public synchronized long longestReadNanos() {
+        return longestReadNanos;
     }
 
     /** For {@link #takeLongestWriteNanos}, of a client whose calls are not recorded. */

@@ -24,6 +24,22 @@ class HistoryTest {
     }
 
     @Test
+    void onlyTimedReadsSinceTheLastStrikeCountAsWaits() {
+        long[] nanos = {0};
+        History timed = new History(() -> nanos[0]);
+        History.Call guests = timed.beginRead("a", 1, BLOCK);
+        History.Call stubborn = timed.beginRead("b", 1, BLOCK);
+        nanos[0] = 7;
+        guests.timeRead();
+        nanos[0] = 13;
+        stubborn.returned(OptionalLong.of(Operation.INITIAL));
+        assertThat(timed.longestReadNanos()).isEqualTo(7);
+
+        timed.takeLongestWriteNanos();
+        assertThat(timed.longestReadNanos()).isZero();
+    }
+
+    @Test
     void aReadFromThePastIsAViolation() {
         long old = write(1);
         write(1);

@@ -33,6 +33,7 @@ final class SessionClient {
                                 call.dropped();
                                 return;
                             }
+                            call.timeRead();
                             call.returned(RegisterValue.decode(block, data));
                             data.release();
                         })
