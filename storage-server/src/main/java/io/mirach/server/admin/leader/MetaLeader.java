@@ -244,8 +244,12 @@ public final class MetaLeader {
         }
     }
 
-    /** A new leader has heard nobody yet; it would call every node down. */
+    /**
+     * As {@link #awaitReady}, and until the nodes have been heard. A new leader forgets all that it
+     * has heard before it is ready, and would call every node down.
+     */
     public void awaitObserved() throws InterruptedException {
+        awaitReady();
         while (meta.leads() && !observations.complete(map.image())) {
             observations.awaitNews(POLL_HEARTBEATS_MS);
         }

@@ -37,7 +37,9 @@ final class HeardLeaders {
             electionNanos.remove(group);
             long since = sinceNanos(group, report.dataDir()).orElse(nowNanos);
             leaders.put(group, new Led(report.dataDir(), since));
-        } else if (status.term() > terms.computeIfAbsent(group, id -> status.term())) {
+        } else if (status.term() > terms.computeIfAbsent(group, id -> status.term())
+                // A new meta leader may hear a follower before the leader that it names.
+                || (status.leader().isPresent() && !lastLedNanos.containsKey(group))) {
             electionNanos.putIfAbsent(group, nowNanos);
         }
     }

@@ -335,6 +335,14 @@ class HealthReportTest extends HeardCluster {
         assertThat(codesWithoutTheFirst(5)).contains("PG_NO_LEADER");
     }
 
+    @Test
+    void aNewMetaLeaderBelievesFollowersWhoseLeaderLastSaidOtherwise() {
+        firstLeads = false;
+        heard(1, 0, false);
+        firstLeads = true;
+        assertThat(codesWithoutTheFirst(0)).doesNotContain("PG_NO_LEADER");
+    }
+
     private List<String> codesWithoutTheFirst(int afterSeconds) {
         nowNanos += TimeUnit.SECONDS.toNanos(afterSeconds);
         List.of(2, 3).forEach(number -> heard(number, 0, false));

@@ -9,11 +9,13 @@ import io.mirach.client.routing.RoutingConfig;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
+import io.mirach.model.StorageNode;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.gateway.AccessAdmin;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.node.ScrubAdmin;
@@ -35,7 +37,9 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -164,6 +168,32 @@ class MetaLeaderTest {
         assertThat(again).isNotDone();
         log.log(MetaFixtures.admitted(1, 2));
         again.get(30, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void aNewLeaderDoesNotGoByWhatItIsAboutToForget() throws Exception {
+        hearAllNodes();
+        log.ready = new CompletableFuture<>();
+        FutureTask<Boolean> knowsAll =
+                new FutureTask<>(
+                        () -> {
+                            leader.awaitObserved();
+                            return observations.complete(leader.readyImage());
+                        });
+        runUntilItWaits(knowsAll);
+
+        observations.begin();
+        log.ready.complete(null);
+        assertThatThrownBy(() -> knowsAll.get(300, TimeUnit.MILLISECONDS))
+                .isInstanceOf(TimeoutException.class);
+        hearAllNodes();
+        assertThat(knowsAll.get(30, TimeUnit.SECONDS)).isTrue();
+    }
+
+    private void hearAllNodes() {
+        for (StorageNode node : map.image().nodes().values()) {
+            observations.heard(TestRecords.heartbeat(node, List.of(), List.of(), List.of()));
+        }
     }
 
     /** Returns once the task waits, or is over. */

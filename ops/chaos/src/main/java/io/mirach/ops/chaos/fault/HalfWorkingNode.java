@@ -17,8 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A leader half works, and stays so until it leads nothing and status names it. No request may
- * wait 10 s, and no recovery may be advised.
+ * A leader half works, and stays so until it leads nothing and status names it. No request may wait
+ * 10 s, and no recovery may be advised.
  *
  * @param code of the health check that must name the node
  */
