@@ -152,8 +152,8 @@ public interface RaftHost extends AutoCloseable {
      */
     Duration syncTime();
 
-    /** For how long an entry has been applied, the longest of all groups; zero if none is. */
-    Duration applyTime();
+    /** For how long an entry has been applied, the longest of all other groups; zero if none is. */
+    Duration applyTime(UUID exceptGroupId);
 
     /** Has logs purged soon that exceed their {@link LogSpace}, idle ones too. Lists files. */
     void shortenLogs();

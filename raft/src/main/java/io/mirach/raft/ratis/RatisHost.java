@@ -344,11 +344,13 @@ public final class RatisHost implements RaftHost {
     }
 
     @Override
-    public Duration applyTime() {
+    public Duration applyTime(UUID exceptGroupId) {
         Duration longest = Duration.ZERO;
         for (RatisGroup<?> group : groups.all()) {
             Duration applying = group.stateMachine().applying();
-            longest = applying.compareTo(longest) > 0 ? applying : longest;
+            if (applying.compareTo(longest) > 0 && !group.groupId().equals(exceptGroupId)) {
+                longest = applying;
+            }
         }
         return longest;
     }

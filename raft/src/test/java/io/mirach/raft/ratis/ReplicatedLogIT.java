@@ -147,15 +147,17 @@ class ReplicatedLogIT {
     @Test
     void hostTellsHowLongAnEntryHasBeenApplied() {
         Duration held = Duration.ofSeconds(2);
+        UUID other = UUID.randomUUID();
         CountDownLatch applying = new CountDownLatch(1);
         leader.machine(group).duringApply(() -> awaitQuietly(applying));
         CompletableFuture<Receipt> reply = log.propose(command("slow"));
         await().atMost(TestCluster.PATIENCE)
-                .until(() -> leader.host.applyTime().compareTo(held) > 0);
+                .until(() -> leader.host.applyTime(other).compareTo(held) > 0);
+        assertThat(leader.host.applyTime(group)).isZero();
         applying.countDown();
         get(reply);
         await().atMost(TestCluster.PATIENCE)
-                .until(() -> leader.host.applyTime().compareTo(held) < 0);
+                .until(() -> leader.host.applyTime(other).compareTo(held) < 0);
     }
 
     @Test

@@ -80,7 +80,7 @@ class StalledCheckpointIT {
                 .untilAsserted(
                         () -> {
                             assertThat(follower.machine(written).commands()).hasSize(4);
-                            assertThat(follower.host.applyTime())
+                            assertThat(follower.host.applyTime(UUID.randomUUID()))
                                     .isGreaterThan(Duration.ofSeconds(1));
                         });
 

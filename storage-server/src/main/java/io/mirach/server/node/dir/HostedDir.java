@@ -312,7 +312,8 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
 
     @Override
     public Duration diskTime() {
-        return diskTime.of(host.syncTime(), host.applyTime());
+        // A new replica of the meta group loads classes for seconds, whatever the disk does.
+        return diskTime.of(host.syncTime(), host.applyTime(metaGroupId));
     }
 
     /** What the meta leader is told: low only while writes are refused. Never blocks. */

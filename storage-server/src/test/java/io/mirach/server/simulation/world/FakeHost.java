@@ -357,7 +357,7 @@ final class FakeHost implements RaftHost {
     }
 
     @Override
-    public Duration applyTime() {
+    public Duration applyTime(UUID exceptGroupId) {
         return Duration.ZERO;
     }
 
