@@ -10,6 +10,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +64,21 @@ public final class PlacedRead {
         PlacedRead read = new PlacedRead(segments, blocks, into);
         read.fetch();
         read.finish();
+    }
+
+    /**
+     * Reads and verifies. Blocks.
+     *
+     * @param damaged is told of each block that is not intact
+     */
+    public static void now(
+            KeptSegments segments,
+            List<PlacedBlock> blocks,
+            ByteBuf into,
+            BiConsumer<PlacedBlock, DamagedBlockException> damaged) {
+        PlacedRead read = new PlacedRead(segments, blocks, into);
+        read.fetch();
+        read.finish(damaged);
     }
 
     /**
@@ -125,27 +141,45 @@ public final class PlacedRead {
      * @throws DamagedBlockException of the first block that is not intact
      */
     public void finish() {
+        finish(
+                (block, damage) -> {
+                    throw damage;
+                });
+    }
+
+    private void finish(BiConsumer<PlacedBlock, DamagedBlockException> damaged) {
         for (Run run : runs) {
-            boolean whole = run.hasArrived() || read(run.first, run.blocks.size());
+            boolean whole = run.hasArrived() || readWhole(run);
             for (PlacedBlock each : run.blocks) {
-                // One by one, to name the block that needs repair.
-                if (!whole && !read(each, 1)) {
-                    throw new DamagedBlockException(
-                            each.layer(), each.block(), "cannot be read in the log");
-                }
-                if (Checksum.of(into, each.index(), Block.BYTES) != each.place().crc()) {
-                    throw new DamagedBlockException(
-                            each.layer(), each.block(), "fails its checksum");
+                try {
+                    verify(each, whole);
+                } catch (DamagedBlockException e) {
+                    damaged.accept(each, e);
                 }
             }
         }
     }
 
-    private boolean read(PlacedBlock first, int count) {
+    private boolean readWhole(Run run) {
         try {
-            return segments.read(first.place(), count, into, first.index());
+            return segments.read(run.first.place(), run.blocks.size(), into, run.first.index());
         } catch (NoSuchFileException e) {
-            throw new SegmentGoneException(first.layer(), first.block());
+            return false;
+        }
+    }
+
+    /** What has not been read yet is read alone, to name the block that needs repair. */
+    private void verify(PlacedBlock block, boolean isRead) {
+        try {
+            if (!isRead && !segments.read(block.place(), 1, into, block.index())) {
+                throw new DamagedBlockException(
+                        block.layer(), block.block(), "cannot be read in the log");
+            }
+        } catch (NoSuchFileException e) {
+            throw new SegmentGoneException(block.layer(), block.block());
+        }
+        if (Checksum.of(into, block.index(), Block.BYTES) != block.place().crc()) {
+            throw new DamagedBlockException(block.layer(), block.block(), "fails its checksum");
         }
     }
 }
