@@ -4,7 +4,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Predicate;
 
 /**
  * One replica's view of its group.
@@ -68,14 +67,8 @@ public record ReplicaStatus(
 
     /** On a leader, the follower that is furthest of those that may lead, and answer. */
     public Optional<UUID> successor() {
-        return successor(peer -> true);
-    }
-
-    /** The same, of some followers only. */
-    public Optional<UUID> successor(Predicate<UUID> wanted) {
         return followers.stream()
                 .filter(follower -> members.voters().contains(follower.peer()))
-                .filter(follower -> wanted.test(follower.peer()))
                 .filter(follower -> !follower.needsBackfill())
                 .filter(follower -> follower.lastContactMs() < IN_CONTACT_MS)
                 .max(Comparator.comparingLong(Follower::matchIndex))

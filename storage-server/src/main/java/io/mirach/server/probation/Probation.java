@@ -53,7 +53,8 @@ public final class Probation {
     private final Node node;
     private final ScheduledExecutorService thread;
     private final Prober prober;
-    private final long begunNanos = Scheduler.nanoTime();
+    // A slow start may wait for its map for longer than gateways are given to reconnect.
+    private volatile long servesSinceNanos = Scheduler.nanoTime();
     // Replaced as a whole: by the thread, and once that has stopped.
     private volatile Map<UUID, ServingDir> dirs = Map.of();
     private volatile boolean awaitsMap = true;
@@ -203,8 +204,11 @@ public final class Probation {
 
     public ProbationReport report() {
         awaitsMap = node.awaitsMap().getAsBoolean();
+        if (awaitsMap) {
+            servesSinceNanos = Scheduler.nanoTime();
+        }
         return new ProbationReport(
-                Duration.ofNanos(Scheduler.nanoTime() - begunNanos).toMillis(),
+                Duration.ofNanos(Scheduler.nanoTime() - servesSinceNanos).toMillis(),
                 findings(),
                 prober.verdicts(),
                 dirs.values().stream().map(ServingDir::reads).toList());

@@ -19,8 +19,10 @@ public record ProbationReport(
      * @param ms that an uncached read usually takes
      * @param pendingMs for which some read has been under way
      * @param bytesPerSecond that clients read from the data dir and write through it
+     * @param catchesUp whether its node has just started, or is backfilled since
      */
-    public record Reads(UUID dataDir, long ms, long pendingMs, long bytesPerSecond) {
+    public record Reads(
+            UUID dataDir, long ms, long pendingMs, long bytesPerSecond, boolean catchesUp) {
         /** A quicker disk is not slow, whatever the others do. */
         public static final long SLOW_MS = 20;
 

@@ -44,7 +44,7 @@ final class ServingDir {
 
     ServingDir(OwnDir dir) {
         this.dir = dir;
-        this.reads = new ProbationReport.Reads(dir.id(), 0, 0, 0);
+        this.reads = new ProbationReport.Reads(dir.id(), 0, 0, 0, true);
         this.measuredBytes = dir.servedBytes();
     }
 
@@ -83,7 +83,8 @@ final class ServingDir {
                             dir.id(),
                             dir.probeReads().toMillis(),
                             pendingMs,
-                            (long) (NEWEST * rate + (1 - NEWEST) * reads.bytesPerSecond()));
+                            (long) (NEWEST * rate + (1 - NEWEST) * reads.bytesPerSecond()),
+                            isCatchingUp());
         }
     }
 

@@ -87,6 +87,7 @@ class ProbationTest {
         clock.passMs(0);
         assertThat(rank(PG1)).isEqualTo(Rank.SOUND);
         assertThat(probation.report().own()).isEmpty();
+        assertThat(probation.report().ageMs()).as("gateways may not have reconnected").isZero();
     }
 
     @Test

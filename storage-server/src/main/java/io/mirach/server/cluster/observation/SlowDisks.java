@@ -22,6 +22,8 @@ import java.util.stream.LongStream;
  */
 final class SlowDisks {
     private static final long SLOW_SYNC_MS = 100;
+    // Its node is cold, and its disk takes a backlog besides the writes of guests.
+    private static final long SLOW_SYNC_WHILE_CATCHING_UP_MS = 250;
     // Being busy excuses no read that waits so long.
     private static final long UNANSWERED_MS = 2_000;
     private static final long ACTIVE_MS = 5_000;
@@ -83,7 +85,8 @@ final class SlowDisks {
 
     // The median takes a look at all disks, and a quick one needs none.
     private Optional<String> slowSyncs(Speed speed) {
-        if (speed.syncMs() < SLOW_SYNC_MS) {
+        boolean catchesUp = speed.reads().filter(Reads::catchesUp).isPresent();
+        if (speed.syncMs() < (catchesUp ? SLOW_SYNC_WHILE_CATCHING_UP_MS : SLOW_SYNC_MS)) {
             return Optional.empty();
         }
         long usual = Peers.usual(ofPeers(speed, Speed::syncMs).filter(ms -> ms > 0));

@@ -41,7 +41,8 @@ class SlowDisksTest {
 
     private static SlowDisks.Speed reading(int number, String deviceClass, long ms, long rate) {
         UUID dir = MetaFixtures.dir(number);
-        return new SlowDisks.Speed(dir, deviceClass, 1, Optional.of(new Reads(dir, ms, 0, rate)));
+        return new SlowDisks.Speed(
+                dir, deviceClass, 1, Optional.of(new Reads(dir, ms, 0, rate, false)));
     }
 
     @Test
@@ -53,6 +54,22 @@ class SlowDisksTest {
         reads("ssd", 40, 10 << 20);
         assertThat(disks.against(MetaFixtures.dir(1), nowNanos).map(Finding::evidence))
                 .contains("took 40 ms for a read, and others 1 ms");
+    }
+
+    @Test
+    void aDiskThatCatchesUpMaySyncMoreSlowly() {
+        UUID dir = MetaFixtures.dir(1);
+        for (long syncMs : List.of(249L, 250L)) {
+            for (int second = 0; second < 5; second++) {
+                nowNanos += TimeUnit.SECONDS.toNanos(1);
+                hear(reading(2, "ssd", 1, 0));
+                hear(reading(3, "ssd", 1, 0));
+                hear(
+                        new SlowDisks.Speed(
+                                dir, "ssd", syncMs, Optional.of(new Reads(dir, 1, 0, 0, true))));
+            }
+            assertThat(disks.against(dir, nowNanos).isPresent()).isEqualTo(syncMs == 250);
+        }
     }
 
     private void heardFor(int seconds, long... syncMs) {
@@ -123,7 +140,8 @@ class SlowDisksTest {
             nowNanos += TimeUnit.SECONDS.toNanos(1);
             for (int i = pendingMs.length - 1; i >= 0; i--) {
                 UUID dir = MetaFixtures.dir(i + 1);
-                Reads reads = new Reads(dir, 1, pendingMs[i], i == 0 ? bytesPerSecondOfFirst : 0);
+                Reads reads =
+                        new Reads(dir, 1, pendingMs[i], i == 0 ? bytesPerSecondOfFirst : 0, false);
                 hear(new SlowDisks.Speed(dir, "ssd", 1, Optional.of(reads)));
             }
         }
