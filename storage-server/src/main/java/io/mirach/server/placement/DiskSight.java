@@ -15,6 +15,7 @@ import java.util.UUID;
  * @param liveBytes by Raft group: what it stores, once that is counted
  * @param stalled the replicas whose backfills have broken off
  * @param level of the cluster
+ * @param isFilling the live bytes change too fast to level replicas or leaders by them
  */
 public record DiskSight(
         Set<UUID> out,
@@ -23,10 +24,18 @@ public record DiskSight(
         Map<UUID, Long> leastBytes,
         Map<UUID, Long> liveBytes,
         Set<ClusterSight.Held> stalled,
-        int level) {
+        int level,
+        boolean isFilling) {
     public static final DiskSight NONE =
             new DiskSight(
-                    Set.of(), Set.of(), Map.of(), Map.of(), Map.of(), Set.of(), ClusterLevel.TRUST);
+                    Set.of(),
+                    Set.of(),
+                    Map.of(),
+                    Map.of(),
+                    Map.of(),
+                    Set.of(),
+                    ClusterLevel.TRUST,
+                    false);
 
     public DiskSight {
         out = Set.copyOf(out);

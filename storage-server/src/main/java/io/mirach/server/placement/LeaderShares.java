@@ -130,6 +130,9 @@ final class LeaderShares {
                     Collections.min(
                             overdue, Comparator.comparingDouble(shift -> shift.to().excess)));
         }
+        if (load.sight.disks().isFilling()) {
+            return List.of();
+        }
         for (Node from : nodes.values()) {
             for (Shift shift : from.shifts) {
                 consider(from, shift, shift);

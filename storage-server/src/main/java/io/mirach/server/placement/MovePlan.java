@@ -134,7 +134,8 @@ final class MovePlan {
                     .flatMap(move -> cancel(group.seen, move))
                     .ifPresent(steps::add);
         }
-        if (Layout.of(image).levelling() == Layout.Levelling.ON) {
+        if (Layout.of(image).levelling() == Layout.Levelling.ON
+                && !load.sight.disks().isFilling()) {
             LevelPlan.moves(load).forEach(this::level);
         }
         return steps;

@@ -97,7 +97,8 @@ public final class ReplicaPlacement {
                                 Map.of(),
                                 Map.of(),
                                 Set.of(),
-                                ClusterLevel.CHECKS_AT_APPLY),
+                                ClusterLevel.CHECKS_AT_APPLY,
+                                false),
                         0);
         Load load = new Load(image, sight, GroupInSight.every(image, sight));
         List<Choice> choices =

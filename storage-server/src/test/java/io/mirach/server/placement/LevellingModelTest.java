@@ -55,6 +55,18 @@ class LevellingModelTest {
         return first;
     }
 
+    @Test
+    void nothingIsLevelledWhileTheClusterFillsQuickly() {
+        form(3, 100);
+        add(1, 100);
+        cluster.isFilling = true;
+        cluster.settle();
+        assertThat(cluster.movedBytes).isZero();
+        cluster.isFilling = false;
+        cluster.settle();
+        assertThat(cluster.movedBytes).isPositive();
+    }
+
     private void assertLevel(List<StorageNode> nodes) {
         Map<UUID, Long> held = cluster.bytesOfDirs();
         List<UUID> dirs =

@@ -152,7 +152,8 @@ class PlacementModelTest {
                         Map.of(),
                         groups.keySet().stream().collect(Collectors.toMap(id -> id, id -> 0L)),
                         Set.of(),
-                        singleDisks ? ClusterLevel.NEWEST : ClusterLevel.TRUST),
+                        singleDisks ? ClusterLevel.NEWEST : ClusterLevel.TRUST,
+                        false),
                 nowMs);
     }
 

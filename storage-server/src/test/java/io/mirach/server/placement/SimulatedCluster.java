@@ -46,6 +46,7 @@ public final class SimulatedCluster {
     // Garbage fills each disk up to this part.
     double garbageUpTo;
     public long movedBytes;
+    boolean isFilling;
     public int mostMovesAtOnce;
 
     private final Map<UUID, ClusterSight.Room> empty = new HashMap<>();
@@ -230,7 +231,8 @@ public final class SimulatedCluster {
                         Map.of(),
                         bytesOfGroup,
                         stalled(),
-                        ClusterLevel.NEWEST),
+                        ClusterLevel.NEWEST,
+                        isFilling),
                 0);
     }
 

@@ -56,6 +56,7 @@ public final class HeardDisks {
     private final Map<String, List<ClusterSight.Held>> stalled = new HashMap<>();
     private final Map<UUID, ClusterSight.Room> lastRooms = new HashMap<>();
     private final Set<UUID> nearFull = new HashSet<>();
+    private final FillWatch fill = new FillWatch();
     // All by Raft group.
     private final Map<UUID, Long> liveBytes = new HashMap<>();
     private final Map<UUID, Begun> begun = new HashMap<>();
@@ -232,7 +233,10 @@ public final class HeardDisks {
                 leastBytes,
                 liveBytes,
                 stalled.values().stream().flatMap(List::stream).collect(Collectors.toSet()),
-                level);
+                level,
+                fill.isChanging(
+                        liveBytes.values().stream().mapToLong(Long::longValue).sum(),
+                        nanoTime.getAsLong()));
     }
 
     /** Once a copy that did not fit is deleted, its disk would seem large enough again. */
