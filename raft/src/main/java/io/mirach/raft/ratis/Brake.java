@@ -50,6 +50,11 @@ final class Brake {
         return bytesPerSecond > 0;
     }
 
+    /** What an entry may have, so that the longest pause keeps to the rate. */
+    long maxEntryBytes() {
+        return isPulled() ? (long) (maxPauseNanos / 1e9 * bytesPerSecond) : Long.MAX_VALUE;
+    }
+
     /** An entry goes. */
     void passed(int bytes, long nowNanos) {
         if (isPulled()) {

@@ -289,9 +289,10 @@ final class Proposer<R> {
             if (gate == Gate.OPEN && !queue.isEmpty() && mayGo()) {
                 round.goes();
                 int bytes = EntryFormat.HEADER_BYTES;
+                long maxBytes = Math.min(limits.maxEntryBytes(), forSpace.maxEntryBytes());
                 for (Waiting<R> next = queue.peek(); next != null; next = queue.peek()) {
                     bytes += EntryFormat.encodedBytes(next.bytes);
-                    if (bytes > limits.maxEntryBytes() && !taken.isEmpty()) {
+                    if (bytes > maxBytes && !taken.isEmpty()) {
                         break;
                     }
                     queuedBytes -= next.bytes + QUEUE_OVERHEAD_BYTES;

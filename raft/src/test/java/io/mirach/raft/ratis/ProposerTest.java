@@ -143,6 +143,18 @@ class ProposerTest {
     }
 
     @Test
+    void aThrottledEntryTakesWhatTheRateAllowsInASecond() {
+        open(1);
+        proposer.throttle(60);
+        propose(60, true);
+        propose(30);
+        propose(30);
+        apply(appended.get(0), 0);
+        time.advance(Duration.ofMillis(1001));
+        assertThat(appended).map(EntryBatch::commands).containsExactly(1, 1);
+    }
+
+    @Test
     void groupGetsOnlyItsMinimumWhileOthersHoldTheNodesBudget() {
         open(1);
         Budget.Account other = budget.open();

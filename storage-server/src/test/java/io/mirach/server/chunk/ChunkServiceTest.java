@@ -282,6 +282,16 @@ class ChunkServiceTest {
     }
 
     @Test
+    void atALowRateLargeWritesWaitInTheirClientsAndSmallOnesPass() {
+        served.peerRoom.heard(new UUID(7, 1), Set.of(Replica.GROUP), WriteGate.slowedBy(1));
+        byte[] large = new byte[10 * 4096];
+        await(service.write(Commands.writeRequest(Commands.identity(0, 1), 0, large, true)));
+        WriteRequest next = Commands.writeRequest(Commands.identity(0, 2), 0, large, true);
+        assertThat(failure(service.write(next))).isEqualTo(ErrorCode.BACK_PRESSURED);
+        await(service.write(anyWrite(3)));
+    }
+
+    @Test
     void anUnsettledWriteDoesNotGetTheLastBytesOfADisk() {
         replica.usableBytes.set(1 << 20);
         Awaitility.await().until(replica.machine.store()::isSpaceLow);

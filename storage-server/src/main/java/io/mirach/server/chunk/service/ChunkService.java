@@ -280,7 +280,7 @@ public final class ChunkService implements AutoCloseable {
             return CompletableFuture.failedFuture(noSpace());
         }
         if (gate == WriteGate.WAIT
-                || !group.keepsPace(gate)
+                || !group.keepsPace(gate, length)
                 || !space.grant(request.unsettled() ? Claim.ESSENTIAL : Claim.BULK, length)) {
             data.release();
             return failed(

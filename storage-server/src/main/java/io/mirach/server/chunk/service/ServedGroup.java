@@ -6,7 +6,6 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.WriteGate;
-import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
@@ -44,6 +43,8 @@ final class ServedGroup {
     private final AtomicLong bytesInFlight = new AtomicLong();
     private final Map<LayerId, CompletableFuture<Void>> seals = new ConcurrentHashMap<>();
     private final AtomicBoolean steppingAside = new AtomicBoolean();
+    private final AtomicLong largeNanos =
+            new AtomicLong(Scheduler.nanoTime() - TimeUnit.MINUTES.toNanos(1));
     private volatile boolean throttled;
     // The first and the last of a series of refusals. A race only shifts its start.
     private volatile long firstRefusedNanos;
@@ -82,16 +83,25 @@ final class ServedGroup {
         return machine;
     }
 
-    /** Sets the log's rate by a gate. Returns false if a new write would wait too long in it. */
-    boolean keepsPace(WriteGate gate) {
+    /** Sets the log's rate by a gate. Returns false if a new write has to wait in its client. */
+    boolean keepsPace(WriteGate gate, int bytes) {
         boolean slowed = gate.isSlowed();
+        long bytesPerSecond = gate.bytesPerSecond();
         if (slowed || throttled) {
             throttled = slowed;
-            log.throttle(gate.bytesPerSecond());
+            log.throttle(bytesPerSecond);
         }
-        // At least one entry goes each second.
-        long bytesPerSecond = Math.max(gate.bytesPerSecond(), WriteRequest.MAX_BYTES);
-        return !slowed || bytesInFlight.get() < THROTTLED_QUEUE_SECONDS * bytesPerSecond;
+        return !slowed
+                || (bytesInFlight.get() < THROTTLED_QUEUE_SECONDS * bytesPerSecond
+                        && (bytes <= bytesPerSecond || isTurnOfLarge(bytes, bytesPerSecond)));
+    }
+
+    /** The log pauses for a second at most, so writes that take longer are spaced here. */
+    private boolean isTurnOfLarge(int bytes, long bytesPerSecond) {
+        long now = Scheduler.nanoTime();
+        long last = largeNanos.get();
+        return now - last >= TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond
+                && largeNanos.compareAndSet(last, now);
     }
 
     /** Takes ownership of a command and logs it; fails with MirachException. */
