@@ -87,6 +87,8 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
 
     private void use(ChunkStore current) {
         current.whenUnreadable(() -> damageListener.recordsDamaged(groupId, "a compaction failed"));
+        current.whenBlockDamaged(
+                e -> damageListener.damaged(groupId, e.layer(), e.block(), e.getMessage()));
         store = current;
         tables = GroupTables.of(current.tables());
         windows = new WindowCache(current, current.cacheCapacity(WINDOWS_KEPT));

@@ -61,6 +61,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.rocksdb.ColumnFamilyHandle;
@@ -90,6 +91,7 @@ public final class ChunkStore implements AutoCloseable {
     private final GarbageCollection garbage;
     private final KeptSegments segments;
     private final SegmentCleaner cleaner;
+    private final CleanerMoves moves;
     private final ChangedRegions changedRegions;
     private final Defragmenter defragmenter;
     private final IdleRewrites rewrites;
@@ -128,7 +130,7 @@ public final class ChunkStore implements AutoCloseable {
         this.views = new SealedViews(memory.cacheCapacity(VIEWS_KEPT));
         RecordVersion version = new RecordVersion();
         this.stripes = new LoggedStripes(family, stripeRecords, version, segments.liveBlocks());
-        var moves = new CleanerMoves(this, family, segments);
+        this.moves = new CleanerMoves(this, family, segments, disk);
         this.disk = disk;
         this.cleaner = new SegmentCleaner(family, files, segments, stripes, moves, disk);
         this.changedRegions =
@@ -461,6 +463,11 @@ public final class ChunkStore implements AutoCloseable {
     /** See {@link ColumnFamily#endCompactions}; until the state is dropped. */
     public void endCompactions() {
         family.endCompactions();
+    }
+
+    /** Tells of the damaged blocks that cleaning meets. The listener must not block. */
+    public void whenBlockDamaged(Consumer<DamagedBlockException> listener) {
+        moves.whenDamaged(listener);
     }
 
     /** See {@link ColumnFamily#whenUnreadable}. */

@@ -11,6 +11,7 @@ import io.mirach.server.store.rocks.BackgroundRate;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.rocks.FamilyNames;
 import io.mirach.server.store.rocks.UnreadableFamilies;
+import io.mirach.server.store.segment.CleanerTotals;
 import io.mirach.server.store.segment.DiskCleaner;
 import io.mirach.server.store.segment.SegmentFiles;
 import io.mirach.server.store.segment.StripeRecords;
@@ -192,9 +193,8 @@ public final class ChunkStores implements AutoCloseable {
         return freeSpace;
     }
 
-    /** What the cleaner has moved since the start. */
-    public long movedBytes() {
-        return cleaner.movedBytes();
+    public CleanerTotals cleaned() {
+        return cleaner.totals();
     }
 
     DiskCleaner cleaner() {

@@ -228,7 +228,27 @@ public final class NodeMetrics implements AutoCloseable {
         look.count(
                 "mirach_dir_cleaner_moved_bytes_total",
                 "Live data that garbage collection has rewritten.",
-                (double) stores.movedBytes(),
+                (double) stores.cleaned().movedBytes().sum(),
+                labels);
+        look.count(
+                "mirach_dir_cleaner_freed_bytes_total",
+                "Size of the segments that garbage collection has deleted, with their live data.",
+                (double) stores.cleaned().freedBytes().sum(),
+                labels);
+        look.count(
+                "mirach_dir_cleaner_passes_total",
+                "Passes that garbage collection has finished.",
+                (double) stores.cleaned().passes().sum(),
+                labels);
+        look.count(
+                "mirach_dir_cleaner_scanned_bytes_total",
+                "Index records that those passes have scanned.",
+                (double) stores.cleaned().scannedBytes().sum(),
+                labels);
+        look.count(
+                "mirach_dir_cleaner_rewritten_records_total",
+                "Index records that garbage collection has rewritten.",
+                (double) stores.cleaned().rewrittenRecords().sum(),
                 labels);
     }
 

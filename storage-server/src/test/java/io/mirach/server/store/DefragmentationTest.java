@@ -19,6 +19,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -210,14 +211,17 @@ class DefragmentationTest {
     }
 
     @Test
-    void aDamagedBlockHoldsBackOnlyItsExtentUntilItIsReplaced() throws IOException {
+    void aDamagedBlockIsReportedAndHoldsBackNoOther() throws IOException {
         write(IntStream.concat(IntStream.of(0), shuffled(2 * EXTENT)).distinct());
         try (RandomAccessFile file = new RandomAccessFile(segments().get(0), "rw")) {
             file.writeInt(-1);
         }
-        assertThat(defragment()).isEqualTo(EXTENT);
+        List<Long> reported = new ArrayList<>();
+        store.whenBlockDamaged(damage -> reported.add(damage.block()));
+        assertThat(defragment()).isEqualTo(2 * EXTENT);
+        assertThat(reported).containsExactly(0L);
         write(IntStream.of(0));
-        assertThat(defragment()).isEqualTo(EXTENT);
+        assertThat(defragment()).isZero();
         assertIntact();
     }
 

@@ -15,14 +15,17 @@ import io.mirach.server.store.space.TestDisks;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -44,6 +47,7 @@ class DiskCleaningTest {
     private final StoreMemory memory = new StoreMemory(StoreConfigs.unflushed());
     private final AtomicLong leastFreeBytes = new AtomicLong(Long.MAX_VALUE);
     private volatile long diskBytes = 1L << 40;
+    private volatile Runnable atMeasuring = () -> {};
     private ChunkStores stores;
     private long index;
 
@@ -103,7 +107,7 @@ class DiskCleaningTest {
         TestDisks.idle(stores.freeSpace());
         until(() -> usedBytes() == 38 * MIB);
         stores.close();
-        assertThat(stores.movedBytes()).isEqualTo(6 * MIB);
+        assertThat(stores.cleaned().movedBytes().sum()).isEqualTo(6 * MIB);
         assertThat(fuller).allMatch(File::exists);
     }
 
@@ -111,7 +115,7 @@ class DiskCleaningTest {
     void nearlyFullSegmentsAreCleanedBeforeAWriteIsRefused() {
         fill(group(0), 40, block -> block % 32 != 0);
         leave(15 * MIB);
-        until(() -> gate().admitsWrites());
+        until(() -> gate() == WriteGate.OPEN);
     }
 
     @Test
@@ -135,9 +139,50 @@ class DiskCleaningTest {
             leave(14 * MIB);
             until(() -> !worse.exists());
             assertThat(segments(0)).hasSameElementsAs(held);
-            assertThat(gate()).isEqualTo(WriteGate.WAIT);
+            assertThat(gate().isSlowed()).isTrue();
+            assertThat(stores.freeSpace().gateForHolds()).isEqualTo(WriteGate.WAIT);
         }
         until(() -> gate() == WriteGate.OPEN);
+    }
+
+    @Test
+    void aWriteThatOvertakesACopyStays() {
+        ChunkStore group = group(0);
+        fill(group, 24, block -> block % 4 != 0);
+        int[] all = IntStream.range(0, 24 * SEGMENT_BLOCKS).toArray();
+        atMeasuring =
+                () -> {
+                    // The cleaner asks for space when it has found its blocks.
+                    if (Thread.currentThread().getName().startsWith("store-reclaim")
+                            && stores.cleaned().scannedBytes().sum() > 0) {
+                        atMeasuring = () -> {};
+                        diskBytes = 1L << 40;
+                        for (int i = 0; i < all.length; i += SEGMENT_BLOCKS) {
+                            write(group, Arrays.copyOfRange(all, i, i + SEGMENT_BLOCKS), 2);
+                        }
+                    }
+                };
+        leave(15 * MIB);
+        until(() -> stores.cleaned().passes().sum() > 0);
+        assertThat(stores.cleaned().movedBytes().sum()).isPositive();
+        assertThat(read(group, all.length)).containsOnly(2);
+    }
+
+    @Test
+    void aDamagedBlockIsReportedAndOnlyItsSegmentStays() throws IOException {
+        ChunkStore group = group(0);
+        List<Long> reported = new CopyOnWriteArrayList<>();
+        group.whenBlockDamaged(damage -> reported.add(damage.block()));
+        fill(group, 4, block -> block % 4 != 0);
+        List<File> sources = segments(0).stream().sorted().toList();
+        try (RandomAccessFile file = new RandomAccessFile(sources.get(3), "rw")) {
+            file.seek(201 * 4096);
+            file.writeInt(-1);
+        }
+        leave(15 * MIB);
+        until(() -> sources.subList(0, 3).stream().noneMatch(File::exists));
+        assertThat(sources.get(3)).exists();
+        assertThat(reported).containsOnly(3L * SEGMENT_BLOCKS + 201);
     }
 
     @Test
@@ -261,6 +306,7 @@ class DiskCleaningTest {
     }
 
     private long freeBytes() {
+        atMeasuring.run();
         long free = diskBytes - usedBytes();
         leastFreeBytes.accumulateAndGet(free, Math::min);
         return free;

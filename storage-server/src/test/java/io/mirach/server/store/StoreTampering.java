@@ -130,11 +130,16 @@ public final class StoreTampering {
     /** The files of keys fail a checksum at an offset, where they are so long. */
     public static void damageTables(Path dir, UUID group, int offset) throws IOException {
         for (Path file : tables(dir, group)) {
-            byte[] bytes = Files.readAllBytes(file);
-            if (offset + 100 < bytes.length) {
-                Arrays.fill(bytes, offset, offset + 100, (byte) 0);
-                Files.write(file, bytes);
-            }
+            damage(file, offset);
+        }
+    }
+
+    /** The same for one file. */
+    public static void damage(Path table, int offset) throws IOException {
+        byte[] bytes = Files.readAllBytes(table);
+        if (offset + 100 < bytes.length) {
+            Arrays.fill(bytes, offset, offset + 100, (byte) 0);
+            Files.write(table, bytes);
         }
     }
 

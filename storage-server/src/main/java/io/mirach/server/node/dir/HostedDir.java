@@ -271,7 +271,8 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
 
     private void digestOrdered(UUID groupId, DigestOrder order, Supplier<StateExport> state) {
         if (order.concerns(id)) {
-            around.digests().begin(id, groupId, order, state.get(), stores.freeSpace()::gate);
+            around.digests()
+                    .begin(id, groupId, order, state.get(), stores.freeSpace()::gateForHolds);
         }
     }
 

@@ -146,18 +146,11 @@ final class BlockPage {
                 crcs[k] = places[k].crc();
             }
         }
-        try {
-            PlacedRead.now(segments, placed, page);
-        } catch (DamagedBlockException first) {
-            // One by one, to find all that are damaged.
-            for (PlacedBlock each : placed) {
-                try {
-                    PlacedRead.now(segments, List.of(each), page);
-                } catch (DamagedBlockException e) {
-                    markDamaged(e, page, crcs, Arrays.binarySearch(blocks, each.block()));
-                }
-            }
-        }
+        PlacedRead.now(
+                segments,
+                placed,
+                page,
+                (each, e) -> markDamaged(e, page, crcs, Arrays.binarySearch(blocks, each.block())));
     }
 
     private void readValues(

@@ -1,13 +1,12 @@
 package io.mirach.server.store.defrag;
 
 import io.mirach.model.Block;
-import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.segment.IdleRewrites;
 import io.mirach.server.store.segment.IdleRewrites.Work;
+import io.mirach.server.store.segment.Mover;
 import io.mirach.server.store.segment.PlacedBlock;
-import io.mirach.server.store.segment.SegmentCleaner;
 import io.mirach.server.store.space.FreeSpace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +39,7 @@ public final class Defragmenter implements IdleRewrites.Steps {
 
     private final ColumnFamily family;
     private final ChangedRegions changes;
-    private final SegmentCleaner.Mover mover;
+    private final Mover mover;
     private final FreeSpace freeSpace;
     private final BooleanSupplier isAtLevel4;
     private final long quietNanos;
@@ -54,7 +53,7 @@ public final class Defragmenter implements IdleRewrites.Steps {
     public Defragmenter(
             ColumnFamily family,
             ChangedRegions changes,
-            SegmentCleaner.Mover mover,
+            Mover mover,
             FreeSpace freeSpace,
             BooleanSupplier isAtLevel4,
             Duration quiet) {
@@ -157,21 +156,10 @@ public final class Defragmenter implements IdleRewrites.Steps {
         }
 
         private void move(List<Scattered> extents) {
-            List<Scattered> intact = new ArrayList<>(extents);
-            while (!intact.isEmpty()) {
-                try {
-                    var blocks = intact.stream().flatMap(each -> each.blocks.stream()).toList();
-                    mover.move(blocks);
-                    movedBytes += (long) blocks.size() * Block.BYTES;
-                    return;
-                } catch (DamagedBlockException e) {
-                    // The repair is a change, which brings the extent back here.
-                    Extent damaged = new Extent(e.layer().value(), e.block() / Extent.BLOCKS);
-                    if (!intact.removeIf(each -> each.extent.equals(damaged))) {
-                        throw e;
-                    }
-                    LOG.warn("An extent of {} stays scattered: {}", family.name(), e.getMessage());
-                }
+            var blocks = extents.stream().flatMap(each -> each.blocks.stream()).toList();
+            if (!blocks.isEmpty()) {
+                mover.move(List.of(blocks));
+                movedBytes += (long) blocks.size() * Block.BYTES;
             }
         }
     }

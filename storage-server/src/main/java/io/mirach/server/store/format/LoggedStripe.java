@@ -83,6 +83,17 @@ public final class LoggedStripe {
         return null;
     }
 
+    /** Whether a block of a stripe's record lies in one of certain segments. */
+    public static boolean hasAnyIn(byte[] record, LongPredicate segments) {
+        ByteBuffer in = ByteBuffer.wrap(record);
+        for (int at = 0; at < record.length; at += RUN_BYTES + record[at + 1] * Integer.BYTES) {
+            if (segments.test(in.getLong(at + 2))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Visits those blocks of a stripe's record that lie in certain segments, ascending. */
     public static void forEachIn(
             long number,
@@ -114,11 +125,8 @@ public final class LoggedStripe {
 
     public static void forEachRun(byte[] record, RunVisitor visitor) {
         ByteBuffer in = ByteBuffer.wrap(record);
-        while (in.hasRemaining()) {
-            in.get();
-            int count = in.get();
-            visitor.run(in.getLong(), count);
-            in.position(in.position() + Integer.BYTES + count * Integer.BYTES);
+        for (int at = 0; at < record.length; at += RUN_BYTES + record[at + 1] * Integer.BYTES) {
+            visitor.run(in.getLong(at + 2), record[at + 1]);
         }
     }
 

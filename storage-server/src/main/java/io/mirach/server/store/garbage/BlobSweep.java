@@ -25,6 +25,8 @@ final class BlobSweep {
     private static final double GOAL = 0.75;
     // Of the free space. Each sweep rewrites all keys, so it must not be tiny.
     private static final int MIN_BUDGET_PART = 16;
+    // What a sweep copies while writers wait for its end.
+    private static final long WAITED_FOR_BYTES = 512 << 20;
     private static final long ALL_READ_AHEAD_BYTES = 64 << 20;
     private static final long MAX_READ_AHEAD_BYTES = 2 << 20;
     private static final long MIN_READ_AHEAD_BYTES = 16 << 10;
@@ -70,10 +72,13 @@ final class BlobSweep {
         return lastFile > 0;
     }
 
-    /** Copies that reach the reserve would stop writes until the sweep ends. */
+    /** Copies that take all room would stop writes until the sweep ends. */
     private long budgetBytes() {
+        if (!freeSpace.gate().admitsWrites()) {
+            return WAITED_FOR_BYTES;
+        }
         return freeSpace.isLow()
-                ? Long.MAX_VALUE
+                ? freeSpace.roomBytes() / 2
                 : Math.max(
                         freeSpace.aboveReserveBytes() / 2,
                         freeSpace.usableBytes() / MIN_BUDGET_PART);

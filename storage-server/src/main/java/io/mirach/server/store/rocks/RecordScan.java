@@ -2,6 +2,7 @@ package io.mirach.server.store.rocks;
 
 import io.mirach.server.store.format.ChunkKeys;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
@@ -26,7 +27,7 @@ public final class RecordScan {
     /** Visits the newest records from a key up to another, without filling the cache. Blocks. */
     public static void range(
             ColumnFamily family, byte[] from, byte[] end, Consumer<RocksIterator> visitor) {
-        page(family, null, from, end, Long.MAX_VALUE, visitor);
+        until(family, null, from, end, () -> false, visitor);
     }
 
     /**
@@ -42,6 +43,18 @@ public final class RecordScan {
             byte[] end,
             long maxRecords,
             Consumer<RocksIterator> visitor) {
+        long[] visited = {0};
+        return until(family, snapshot, from, end, () -> visited[0]++ >= maxRecords, visitor);
+    }
+
+    /** The same until it is enough, which is asked before each record. */
+    public static Optional<byte[]> until(
+            ColumnFamily family,
+            @Nullable Snapshot snapshot,
+            byte[] from,
+            byte[] end,
+            BooleanSupplier isEnough,
+            Consumer<RocksIterator> visitor) {
         return family.call(
                 "scan",
                 (db, handle) -> {
@@ -53,7 +66,7 @@ public final class RecordScan {
                                             .setSnapshot(snapshot);
                             RocksIterator iterator = db.newIterator(handle, options)) {
                         iterator.seek(from);
-                        for (long i = 0; i < maxRecords && iterator.isValid(); i++) {
+                        while (iterator.isValid() && !isEnough.getAsBoolean()) {
                             visitor.accept(iterator);
                             iterator.next();
                         }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,14 +17,15 @@ import java.util.function.Predicate;
 
 /**
  * Decides for all groups of a disk which segments are cleaned, and when. It works in rounds on the
- * reclaimer's thread. A round either deletes dead segments or empties the best ones, in one group,
- * so that they share new segments and a flush. Thread-safe.
+ * reclaimer's thread. A round either deletes dead segments, or takes one step of the disk's one
+ * {@link Pass}, which it begins in the group with the best segments. Thread-safe.
  */
 public final class DiskCleaner {
     private static final long MOVED_BYTES_PER_ROUND = 64 << 20;
-    // With ample space, moves only keep pace with writes: at most 256 MiB between two checkpoints.
-    private static final int ROUNDS_PER_CHECKPOINT = 4;
-    // Of the best score. Segments that reach it share a round.
+    // With ample space, moves only keep pace with writes, of which so much lies between
+    // checkpoints.
+    private static final long MOVED_BYTES_PER_CHECKPOINT = 256 << 20;
+    // Of the best score. Segments that reach it share a pass.
     private static final double GOOD_ENOUGH = 0.7;
     private static final int GARBAGE_PART = 3;
     // On top of that part. More garbage means fewer moves, and this much is cheap on a large disk.
@@ -48,14 +50,17 @@ public final class DiskCleaner {
     private final List<SegmentCleaner> groups = new CopyOnWriteArrayList<>();
     private final AtomicBoolean queued = new AtomicBoolean();
     private final AtomicBoolean idling = new AtomicBoolean();
-    private final AtomicLong movedBytes = new AtomicLong();
-    private final AtomicLong earnedRounds = new AtomicLong();
+    private final CleanerTotals totals = new CleanerTotals();
+    private final AtomicLong earnedBytes = new AtomicLong();
     private final IdleRewrites rewrites = new IdleRewrites(Scheduler::nanoTime);
     // For defragmentation. Confined to the reclaimer.
     private long scannedBytes;
     // Space was needed, and the last round could do nothing: writers must not wait for that.
     private volatile boolean stuck;
     private volatile long deadBytes;
+    private volatile long movedByPassBytes;
+    // What the last long pass moves in all. The gate leaves that free, also until the next begins.
+    private volatile long reservedBytes;
 
     /**
      * @param idleBytesPerSecond how fast an idle disk moves blocks
@@ -96,14 +101,18 @@ public final class DiskCleaner {
         return idling.get();
     }
 
-    /** Since the start. */
-    public long movedBytes() {
-        return movedBytes.get();
+    public CleanerTotals totals() {
+        return totals;
     }
 
     void moved(long bytes) {
-        movedBytes.addAndGet(bytes);
+        totals.movedBytes().add(bytes);
+        earnedBytes.updateAndGet(earned -> Math.max(0, earned - bytes));
         freeSpace.moved(bytes);
+    }
+
+    void passBegins(Pass pass) {
+        reservedBytes = pass.liveBytes() > MOVED_BYTES_PER_ROUND ? pass.liveBytes() : 0;
     }
 
     void add(SegmentCleaner group) {
@@ -117,8 +126,8 @@ public final class DiskCleaner {
     }
 
     void checkpointed() {
-        long most = (long) ROUNDS_PER_CHECKPOINT * groups.size();
-        earnedRounds.updateAndGet(rounds -> Math.min(most, rounds + ROUNDS_PER_CHECKPOINT));
+        long most = MOVED_BYTES_PER_CHECKPOINT * groups.size();
+        earnedBytes.updateAndGet(earned -> Math.min(most, earned + MOVED_BYTES_PER_CHECKPOINT));
         wake();
     }
 
@@ -172,19 +181,69 @@ public final class DiskCleaner {
                         || deadBytes > Math.min(MAX_DEAD_BYTES, freeSpace.spareBytes() / DEAD_PART);
         boolean worked = deletes && deleteDead(all);
         if (!worked) {
-            long movableBytes = garbage.freeableBytes() - deadBytes;
-            boolean moves =
-                    needed || (movableBytes > allowedGarbageBytes(liveBytes()) && takeRound());
-            worked = emptyBest(all, each -> moves || each.isCheap());
+            boolean mayMove = needed || earnedBytes.get() > 0;
+            boolean isMuch = garbage.freeableBytes() - deadBytes > allowedGarbageBytes(liveBytes());
+            boolean moves = needed || (mayMove && isMuch);
+            worked =
+                    pass().isPresent()
+                            ? (mayMove || isNearItsEnd(pass().get())) && advance(roundBytes())
+                            : emptyBest(all, each -> moves || each.isCheap());
         }
-        stuck = needed && !worked && garbage.freeableBytes() > 0;
+        stuck =
+                needed
+                        && !worked
+                        && garbage.freeableBytes() > 0
+                        && all.stream().noneMatch(each -> each.survey.isAssumed());
+        if (pass().isEmpty() && (stuck || !needed)) {
+            reservedBytes = 0;
+        }
         publish(worked ? surveyAll() : all);
+        return worked;
+    }
+
+    private Optional<SegmentCleaner> passing() {
+        return groups.stream().filter(each -> each.pass().isPresent()).findFirst();
+    }
+
+    private Optional<Pass> pass() {
+        return passing().flatMap(SegmentCleaner::pass);
+    }
+
+    private static boolean isNearItsEnd(Pass pass) {
+        return pass.leftBytes() <= MOVED_BYTES_PER_ROUND;
+    }
+
+    /** Takes a step of the pass under way, if there is one. Returns whether there was. */
+    private boolean advance(long stepBytes) {
+        Optional<SegmentCleaner> passing = passing();
+        passing.ifPresent(
+                group -> {
+                    Pass pass = group.pass().orElseThrow();
+                    // Space may have vanished. A smaller pass then frees some sooner.
+                    boolean fits = isNearItsEnd(pass) || pass.leftBytes() <= freeSpace.roomBytes();
+                    if (!fits || !group.advance(stepBytes)) {
+                        group.endPass();
+                        reservedBytes = 0;
+                    }
+                });
+        return passing.isPresent();
+    }
+
+    /**
+     * Takes one step towards emptying a group's half-empty segments, after any pass under way.
+     * Returns whether it did anything. On the reclaimer's thread.
+     */
+    boolean emptyGently(SegmentCleaner group, long stepBytes) {
+        List<Candidate> halfEmpty = group.survey().candidates(Candidate::isHalfEmpty);
+        boolean worked = advance(stepBytes) || group.beginPass(halfEmpty, stepBytes, passBytes());
+        // The next round tells the gate.
+        wake();
         return worked;
     }
 
     /** Works round by round, at a limited rate, until all is done or writes come back. */
     private void idle() {
-        long before = movedBytes.get() + scannedBytes;
+        long before = handledBytes();
         boolean more = false;
         try {
             more = freeSpace.isIdle() && idleRound();
@@ -192,15 +251,20 @@ public final class DiskCleaner {
             idling.set(more);
         }
         if (more) {
-            long pauseMs = (movedBytes.get() + scannedBytes - before) * 1000 / idleBytesPerSecond;
+            long pauseMs = (handledBytes() - before) * 1000 / idleBytesPerSecond;
             reclaimer.submit("an idle disk", this::idle, Duration.ofMillis(pauseMs));
         }
+    }
+
+    private long handledBytes() {
+        return totals.movedBytes().sum() + totals.scannedBytes().sum() + scannedBytes;
     }
 
     private boolean idleRound() {
         List<Surveyed> all = surveyAll();
         boolean isMuch = publish(all).freeableBytes() > liveBytes() / IDLE_GARBAGE_PART;
         return deleteDead(all)
+                || advance(roundBytes())
                 || emptyBest(all, Candidate::isCheap)
                 || defragment()
                 || (isMuch && emptyBest(all, each -> true));
@@ -210,23 +274,22 @@ public final class DiskCleaner {
     private boolean defragment() {
         IdleRewrites.Work work = rewrites.step();
         scannedBytes += work.scannedBytes();
-        movedBytes.addAndGet(work.movedBytes());
+        totals.movedBytes().add(work.movedBytes());
         return !work.equals(IdleRewrites.Work.NONE);
-    }
-
-    private boolean takeRound() {
-        return earnedRounds.getAndUpdate(rounds -> Math.max(0, rounds - 1)) > 0;
     }
 
     private Garbage publish(List<Surveyed> all) {
         deadBytes = all.stream().mapToLong(each -> each.survey.deadBytes()).sum();
+        movedByPassBytes = pass().map(Pass::movedBytes).orElse(0L);
         return publish();
     }
 
     private synchronized Garbage publish() {
         Garbage all =
                 groups.stream().map(SegmentCleaner::garbage).reduce(Garbage.NONE, Garbage::plus);
-        freeSpace.expect(stuck ? new Garbage(0, all.laterBytes()) : all, deadBytes);
+        freeSpace.expect(
+                stuck ? new Garbage(0, all.laterBytes()) : all,
+                deadBytes + movedByPassBytes - reservedBytes);
         return all;
     }
 
@@ -257,7 +320,7 @@ public final class DiskCleaner {
                                             each.isCheap()
                                                     || each.score() >= offer.score() * GOOD_ENOUGH)
                             .toList();
-            if (offer.group.empty(good, roundBytes())) {
+            if (offer.group.beginPass(good, roundBytes(), passBytes())) {
                 return true;
             }
         }
@@ -266,7 +329,14 @@ public final class DiskCleaner {
 
     /** A round writes before it frees. That alone should not stop writes. */
     private long roundBytes() {
-        long fitting = Math.max(2L * KeptSegments.SEGMENT_BYTES, freeSpace.aboveReserveBytes() / 2);
-        return freeSpace.isLow() ? MOVED_BYTES_PER_ROUND : Math.min(MOVED_BYTES_PER_ROUND, fitting);
+        long fitting = Math.max(2L * KeptSegments.SEGMENT_BYTES, freeSpace.roomBytes() / 2);
+        return freeSpace.gate().admitsWrites()
+                ? Math.min(MOVED_BYTES_PER_ROUND, fitting)
+                : MOVED_BYTES_PER_ROUND;
+    }
+
+    /** A long pass frees nothing until its end, so writers need the other half meanwhile. */
+    private long passBytes() {
+        return freeSpace.gate().admitsWrites() ? Math.max(0, freeSpace.roomBytes() / 2) : 0;
     }
 }

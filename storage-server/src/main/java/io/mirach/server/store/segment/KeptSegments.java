@@ -72,6 +72,10 @@ public final class KeptSegments {
         }
     }
 
+    long count() {
+        return count.get();
+    }
+
     /** How much they take on the disk, about. */
     long bytes() {
         return count.get() * SEGMENT_BYTES;

@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /**
  * Counts the blocks that lie in each segment, so that the emptiest are found without a look at all.
- * Only a hint: no segment goes by it alone. Thread-safe.
+ * No segment goes by its count alone, and none against it. Thread-safe.
  */
 public final class LiveBlocks {
     private static final int MIN_CAPACITY = 16;
@@ -71,7 +71,7 @@ public final class LiveBlocks {
         files = Arrays.copyOf(files, segments.length);
     }
 
-    /** The counts are wrong: a scan of the records has failed. */
+    /** The counts are wrong: a scan of the records has failed, or contradicts them. */
     void doubt() {
         doubted = true;
     }

@@ -15,10 +15,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -28,6 +31,13 @@ import org.rocksdb.WriteBatch;
 public final class LoggedStripes {
     private static final byte[] NO_PLACES = {};
     private static final int GENERATIONS = 4096;
+    private static final int STEPS_BEFORE_SEEK = 4;
+
+    /** Told by who holds the batch. */
+    interface ShareWatch {
+        /** A commit has given a stripe a place that another layer had. */
+        void shared(long segment, StripeKey stripe);
+    }
 
     private record Sharer(long segment, long layer, long number) {}
 
@@ -51,8 +61,7 @@ public final class LoggedStripes {
     // By segment, the blocks that it gains or loses by the batch.
     private final Map<Long, Integer> gains = new HashMap<>();
     private final Set<Sharer> sharers = new HashSet<>();
-    // Segments that the cleaner looks at, and to which no further layer has come since.
-    private final Set<Long> watched = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable ShareWatch shareWatch;
     // A deletion outdates a layer's records in memory without a search. Few layers share a counter.
     private final AtomicIntegerArray generations = new AtomicIntegerArray(GENERATIONS);
     // Records for the cleaner's next batch; empty while being read. A commit removes what it
@@ -99,14 +108,13 @@ public final class LoggedStripes {
         sharers.add(new Sharer(segment, layer, LoggedStripe.number(block)));
     }
 
-    /** To be called before the blocks of a segment are looked for. For any thread. */
-    void watch(long segment) {
-        watched.add(segment);
-    }
-
-    /** Whether no block has come to it since {@link #watch}. To be asked between two batches. */
-    boolean endWatch(long segment) {
-        return watched.remove(segment);
+    /**
+     * For any thread.
+     *
+     * @param watch replaces the one before; null for none
+     */
+    void watchShares(@Nullable ShareWatch watch) {
+        shareWatch = watch;
     }
 
     private void count(Open stripe, LoggedBlock place, int gain) {
@@ -131,18 +139,22 @@ public final class LoggedStripes {
     /**
      * Reads the stripes of some blocks, and then runs a batch that moves them. So no commit waits
      * for these reads, and they push nothing out of the caches. On the reclaimer's thread.
+     *
+     * @return the number of stripes
      */
-    public void withStripesOf(List<PlacedBlock> blocks, Runnable batch) {
-        List<StripeKey> keys =
+    public int withStripesOf(List<PlacedBlock> blocks, Runnable batch) {
+        List<StripeKey> all =
                 blocks.stream()
                         .map(
                                 each ->
                                         new StripeKey(
                                                 each.layer().value(),
                                                 LoggedStripe.number(each.block())))
-                        .filter(key -> remembered(key.layer(), key.number()) == null)
+                        .sorted()
                         .distinct()
                         .toList();
+        List<StripeKey> keys =
+                all.stream().filter(key -> remembered(key.layer(), key.number()) == null).toList();
         try {
             // First, so that a commit during the read is noticed.
             keys.forEach(key -> readAhead.put(key, Optional.empty()));
@@ -151,6 +163,7 @@ public final class LoggedStripes {
                 readAhead.replace(keys.get(i), Optional.of(found.get(i)));
             }
             batch.run();
+            return all.size();
         } finally {
             readAhead.clear();
         }
@@ -168,22 +181,49 @@ public final class LoggedStripes {
 
     /** The same for many stripes, without filling any cache. */
     List<byte[]> committed(List<StripeKey> ascending) {
-        // Not multiGet: its Java binding reports an unreadable record as a missing one.
+        if (ascending.isEmpty()) {
+            return List.of();
+        }
+        StripeKey last = ascending.get(ascending.size() - 1);
+        // An iterator keeps its blocks of the index. Single gets would read them again and again.
         return family.callPatiently(
-                "get",
+                "scan",
                 (db, handle) -> {
-                    List<byte[]> found = new ArrayList<>(ascending.size());
-                    try (ReadOptions options = new ReadOptions().setFillCache(false)) {
+                    try (Slice end =
+                                    new Slice(
+                                            ChunkKeys.loggedStripe(
+                                                    last.layer(), last.number() + 1));
+                            ReadOptions options =
+                                    new ReadOptions()
+                                            .setFillCache(false)
+                                            .setIterateUpperBound(end);
+                            RocksIterator records = db.newIterator(handle, options)) {
+                        List<byte[]> found = new ArrayList<>(ascending.size());
+                        records.seek(ascending.get(0).encode());
                         for (StripeKey key : ascending) {
-                            byte[] record = remembered(key.layer(), key.number());
-                            if (record == null) {
-                                record = db.get(handle, options, key.encode());
-                            }
-                            found.add(record == null ? NO_PLACES : record);
+                            found.add(
+                                    advanceTo(records, key.encode()) ? records.value() : NO_PLACES);
                         }
+                        // An unreadable record ends the iterator, and must not seem to be missing.
+                        records.status();
+                        return found;
                     }
-                    return found;
                 });
+    }
+
+    private static boolean advanceTo(RocksIterator records, byte[] key) {
+        for (int steps = 0; records.isValid(); steps++) {
+            int order = ChunkKeys.compare(records.key(), key);
+            if (order >= 0) {
+                return order == 0;
+            }
+            if (steps < STEPS_BEFORE_SEEK) {
+                records.next();
+            } else {
+                records.seek(key);
+            }
+        }
+        return false;
     }
 
     /** Reads a stripe's record; one without places if there is none. */
@@ -277,7 +317,11 @@ public final class LoggedStripes {
         }
         gains.forEach(liveBlocks::add);
         counts.written();
-        sharers.forEach(each -> watched.remove(each.segment));
+        ShareWatch watch = shareWatch;
+        if (watch != null) {
+            sharers.forEach(
+                    each -> watch.shared(each.segment, new StripeKey(each.layer, each.number)));
+        }
     }
 
     /** Ends a batch. What was not written is as it was. */

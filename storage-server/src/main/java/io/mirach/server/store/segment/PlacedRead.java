@@ -59,13 +59,6 @@ public final class PlacedRead {
         }
     }
 
-    /** Reads and verifies. Blocks. */
-    public static void now(KeptSegments segments, List<PlacedBlock> blocks, ByteBuf into) {
-        PlacedRead read = new PlacedRead(segments, blocks, into);
-        read.fetch();
-        read.finish();
-    }
-
     /**
      * Reads and verifies. Blocks.
      *

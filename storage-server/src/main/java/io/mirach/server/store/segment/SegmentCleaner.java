@@ -1,74 +1,48 @@
 package io.mirach.server.store.segment;
 
 import io.mirach.model.Block;
-import io.mirach.model.LayerId;
-import io.mirach.server.store.failure.DamagedBlockException;
-import io.mirach.server.store.failure.StoreException;
+import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.segment.Survey.Candidate;
 import io.mirach.server.store.space.FreeSpace;
 import io.mirach.server.store.space.Garbage;
-import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets one group's kept segments go ({@link KeptSegments}), as {@link DiskCleaner} chooses. Blocks
- * that still lie in them are moved. A segment is deleted only when
- *
- * <ul>
- *   <li>the log has dropped it: so every entry in it is applied, durably, and none will refer to it
- *       again;
- *   <li>no merge has passed one of its blocks to another layer while it was emptied;
- *   <li>what took the place of its blocks is flushed: a crash does not bring them back;
- *   <li>no export shows a state that still had them.
- * </ul>
- *
+ * Lets one group's kept segments go ({@link KeptSegments}), as {@link DiskCleaner} chooses. A
+ * segment is emptied by a {@link Pass} only after the log has dropped it: so every entry in it is
+ * applied, durably, and none will refer to it again. {@link DeadSegments} then deletes it.
  * Thread-safe; works on the reclaimer's thread.
  */
 public final class SegmentCleaner {
-    /** By one {@link #reclaimSome}, at most. */
+    /** By one {@link #reclaimSome}, about. */
     public static final long MOVED_BYTES_PER_ROUND = 16 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentCleaner.class);
-    private static final int SEGMENT_BLOCKS = KeptSegments.SEGMENT_BYTES / Block.BYTES;
-    // A moved block changes a stripe's record, which a flush must write.
-    private static final int RECORD_BYTES_PER_BLOCK = 512;
     // A write buffer grows in steps of 1 MiB, and the flush after a move must still be granted.
     private static final long BUFFER_GROWTH_BYTES = 2 << 20;
     private static final int SPARED_SURVEYS = 16;
-
-    /** What the cleaner needs of its store. */
-    public interface Mover {
-        /**
-         * Stores blocks elsewhere, but for those that are something else by then.
-         *
-         * @param blocks a segment's worth at most, in the order in which they are to be stored
-         * @throws DamagedBlockException if one is not intact
-         */
-        void move(List<PlacedBlock> blocks);
-
-        boolean isSealed(LayerId layer);
-
-        /** Runs a short task while no batch is under way. */
-        <T> T betweenBatches(Supplier<T> task);
-    }
+    private static final int SURVEYED_SEGMENTS_PER_SECOND = 16 << 10;
+    // Of the group. More victims mean fewer rewritten records, but fuller victims.
+    private static final int PASS_PART = 8;
+    // Each may name 2,048 stripes, which are all in memory.
+    private static final int MAX_VICTIMS_BY_RUNS = 64;
+    private static final int SAMPLED_VICTIMS = 4;
+    private static final int RECORDS_SCANNED_PER_LOOK_UP = 4;
+    // Of its segments, until a group is counted: about what a full disk has.
+    private static final int ASSUMED_GARBAGE_PART = 10;
 
     private final ColumnFamily family;
     private final SegmentFiles files;
@@ -76,21 +50,21 @@ public final class SegmentCleaner {
     private final LoggedStripes stripes;
     private final LiveBlocks liveBlocks;
     private final SegmentContents contents;
+    private final DeadSegments dead;
+    private final Surveyor surveyor;
     private final Mover mover;
     private final DiskCleaner disk;
     private final FreeSpace freeSpace;
     private final AtomicBoolean changed = new AtomicBoolean(true);
-    // Without blocks, each since a sequence of writes; they go with the next flush.
-    private final Map<Long, Long> dead = new ConcurrentHashMap<>();
-    private final Object deleting = new Object();
     private volatile LongSupplier blobGarbageBytes = () -> 0;
     private volatile Garbage garbage = Garbage.NONE;
-    // All confined to the reclaimer. Segments that could not be emptied wait for some surveys: a
-    // damaged block holds its segment until a scrub has it repaired.
-    private final Set<Long> spared = new HashSet<>();
+    // All below confined to the reclaimer.
     private long surveys;
-    private long surveyedSequence = Long.MAX_VALUE;
-    private Optional<Survey> surveyed = Optional.empty();
+    private long surveyedNanos;
+    private Survey surveyed = new Survey(0);
+    private boolean isSurveyDue = true;
+    private Optional<Pass> pass = Optional.empty();
+    private long lastScannedRecords;
 
     public SegmentCleaner(
             ColumnFamily family,
@@ -108,6 +82,8 @@ public final class SegmentCleaner {
         this.mover = mover;
         this.disk = disk;
         this.freeSpace = disk.freeSpace();
+        this.dead = new DeadSegments(family, segments, contents, stripes.counts(), disk);
+        this.surveyor = new Surveyor(family, files, segments, dead, freeSpace);
     }
 
     /**
@@ -117,49 +93,25 @@ public final class SegmentCleaner {
      */
     public void begin(LongSupplier blobGarbageBytes) {
         this.blobGarbageBytes = blobGarbageBytes;
-        // Until the first survey, any of it may be garbage.
-        garbage = new Garbage(0, segments.bytes());
+        garbage = assumedGarbage();
         disk.add(this);
+    }
+
+    /** Any of it may be garbage, so writers are slowed and not refused. */
+    private Garbage assumedGarbage() {
+        long assumedBytes = segments.bytes() / ASSUMED_GARBAGE_PART;
+        return new Garbage(assumedBytes, segments.bytes() - assumedBytes);
     }
 
     public void close() {
         disk.remove(this);
     }
 
-    /** Runs a flush, and deletes the segments that were without blocks before it. Blocks. */
+    /** Runs a flush, and deletes segments that were without blocks before it. Blocks. */
     public <T> T aroundFlush(Supplier<T> flush) {
-        Map<Long, Long> deadBefore = Map.copyOf(dead);
-        T result = flush.get();
-        deleteFlushed(deadBefore);
+        T result = dead.flushing(flush);
+        dead.deleteSome();
         return result;
-    }
-
-    private void deleteFlushed(Map<Long, Long> deadBefore) {
-        // A checkpoint and the reclaimer may have the same list, and a number may be used again.
-        synchronized (deleting) {
-            delete(
-                    deadBefore.entrySet().stream()
-                            .filter(each -> each.getValue().equals(dead.get(each.getKey())))
-                            .filter(each -> !family.isHeld(each.getKey(), each.getValue()))
-                            .map(Map.Entry::getKey)
-                            .toList());
-        }
-    }
-
-    private void delete(List<Long> unused) {
-        try {
-            segments.delete(unused, !freeSpace.isScarce());
-            unused.forEach(this::forget);
-        } catch (IOException e) {
-            LOG.warn("Segments {} of {} cannot be deleted yet", unused, family.name(), e);
-        }
-    }
-
-    private void forget(long segment) {
-        contents.forget(segment);
-        stripes.counts().forget(segment);
-        dead.remove(segment);
-        segments.setGoing(segment, false);
     }
 
     /** Whether blocks have lain in a segment, and it was not deleted since. */
@@ -175,7 +127,7 @@ public final class SegmentCleaner {
 
     /** See {@link DiskCleaner#cleanForWriters}. */
     public void cleanDiskForWriters() {
-        changed();
+        isSurveyDue = true;
         disk.cleanForWriters();
     }
 
@@ -188,7 +140,7 @@ public final class SegmentCleaner {
         return liveBlocks.total() * Block.BYTES;
     }
 
-    /** As of the last survey. */
+    /** As of the last survey or step. */
     Garbage garbage() {
         return garbage;
     }
@@ -205,12 +157,13 @@ public final class SegmentCleaner {
      * @return whether there is more
      */
     public boolean reclaimSome() {
-        surveyed = Optional.empty();
-        boolean worked = empty(survey().candidates(Candidate::isHalfEmpty), MOVED_BYTES_PER_ROUND);
-        if (survey().deadBytes() > 0) {
-            deleteDead();
-        }
-        return worked && !survey().candidates(Candidate::isHalfEmpty).isEmpty();
+        isSurveyDue |= pass.isEmpty();
+        boolean worked = disk.emptyGently(this, MOVED_BYTES_PER_ROUND);
+        worked |= survey().deadBytes() > 0 && deleteDead();
+        return worked
+                && (pass.isPresent()
+                        || survey().deadBytes() > 0
+                        || !survey().candidates(Candidate::isHalfEmpty).isEmpty());
     }
 
     /** A group that fails offers nothing until it changes, so the disk's other groups go on. */
@@ -224,143 +177,73 @@ public final class SegmentCleaner {
                 LOG.warn("The segments of {} cannot be cleaned now", family.name(), e);
             }
         }
-        note(new Survey());
+        pass.ifPresent(
+                failed ->
+                        surveyor.spare(failed.victims().stream().map(Candidate::segment).toList()));
+        endPass();
+        isSurveyDue = false;
+        note(new Survey(0));
         return false;
     }
 
     private void note(Survey survey) {
-        surveyed = Optional.of(survey);
-        garbage = survey.garbage();
+        surveyed = survey;
+        garbage = survey.garbage().plus(pass.map(Pass::garbage).orElse(Garbage.NONE));
     }
 
-    /** Surveys again if anything has changed. */
+    /** Surveys again if anything has changed; a large group less often. */
     Survey survey() {
-        boolean hasChanged = changed.getAndSet(false);
-        if (hasChanged && ++surveys % SPARED_SURVEYS == 0) {
-            spared.clear();
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(Scheduler.nanoTime() - surveyedNanos);
+        if ((isSurveyDue || seconds >= segments.count() / SURVEYED_SEGMENTS_PER_SECOND)
+                && changed.getAndSet(false)) {
+            isSurveyDue = true;
+            if (++surveys % SPARED_SURVEYS == 0) {
+                surveyor.spareNone();
+            }
         }
-        if (hasChanged || surveyed.isEmpty()) {
+        if (isSurveyDue) {
+            isSurveyDue = false;
+            surveyedNanos = Scheduler.nanoTime();
             attempt(
                     () -> {
                         note(newSurvey());
                         return true;
                     });
         }
-        return surveyed.orElseThrow();
+        return surveyed;
     }
 
     private Survey newSurvey() {
-        Survey survey = new Survey();
+        Survey survey = new Survey((int) (segments.count() / PASS_PART));
         survey.addLater(blobGarbageBytes.getAsLong());
-        if ((segments.bytes() == 0 && !stripes.counts().isBehind()) || !count(survey)) {
+        SegmentCounts counts = stripes.counts();
+        if (segments.bytes() == 0 && !counts.isBehind()) {
             return survey;
         }
-        // A copy holds the state for each page. Such brief holds only count in the reserve.
-        long heldBefore = freeSpace.isLow() ? Long.MAX_VALUE : surveyedSequence;
-        surveyedSequence = family.sequence() + 1;
-        long writtenBytes = freeSpace.writtenBytes();
-        double garbageBytes = freeSpace.garbage().freeableBytes() + 1.0;
-        boolean isLow = freeSpace.isLow();
-        liveBlocks.forEach(
-                (segment, live, known) -> {
-                    if (!Survey.isWorthMoving(live, SEGMENT_BLOCKS) || spared.contains(segment)) {
-                        return;
-                    }
-                    int file = known == ClosedFile.UNKNOWN ? lookAt(segment) : known;
-                    int blocks = ClosedFile.blocks(file);
-                    if (file == ClosedFile.UNKNOWN || !Survey.isWorthMoving(live, blocks)) {
-                        return;
-                    }
-                    long gainBytes = (long) (blocks - live) * Block.BYTES;
-                    Long deadSince = dead.get(segment);
-                    if (deadSince != null && !family.isHeld(segment, deadSince)) {
-                        survey.addDead(gainBytes);
-                    } else if (deadSince != null
-                            || (!isLow && Survey.isLastResort(live, blocks))
-                            || (live > 0 && family.isHeld(segment, heldBefore))) {
-                        survey.addLater(gainBytes);
-                    } else {
-                        // Writers that wait need the most space for each move.
-                        double age =
-                                isLow ? 0 : ClosedFile.ageBytes(file, writtenBytes) / garbageBytes;
-                        survey.addCandidate(segment, live, blocks, age);
-                    }
-                });
+        count();
+        if (!counts.isCounted()) {
+            survey.assume(assumedGarbage());
+            return survey;
+        }
+        if (counts.isBehind()) {
+            survey.addLater(segments.bytes());
+        }
+        counts.listMore(contents);
+        surveyor.addTo(survey, segment -> pass.isPresent() && pass.get().isVictim(segment));
         return survey;
-    }
-
-    /** Returns its {@link ClosedFile}; UNKNOWN if the segment cannot be cleaned now. */
-    private int lookAt(long segment) {
-        int file = ClosedFile.UNKNOWN;
-        try {
-            if (!dead.containsKey(segment)
-                    && !segments.isFilling(segment)
-                    && !files.isInLog(family.name(), segment)) {
-                file = ClosedFile.of(files.bytes(family.name(), segment), freeSpace.writtenBytes());
-            }
-        } catch (NoSuchFileException e) {
-            forgetIfGone(segment);
-        } catch (IOException e) {
-            LOG.warn("Segment {} of {} cannot be looked at", segment, family.name(), e);
-            spared.add(segment);
-        }
-        liveBlocks.closed(segment, file);
-        return file;
-    }
-
-    /** A crash may come between its deletion and that of what is known of it. */
-    private void forgetIfGone(long segment) {
-        segments.setGoing(segment, true);
-        if (files.exists(family.name(), segment)) {
-            segments.setGoing(segment, false);
-        } else {
-            forget(segment);
-        }
-    }
-
-    /** Flushes if there is space for that, and deletes dead segments. Returns whether any went. */
-    boolean deleteDead() {
-        surveyed = Optional.empty();
-        Map<Long, Long> before = Map.copyOf(dead);
-        Runnable work =
-                () -> {
-                    family.flush();
-                    deleteFlushed(before);
-                };
-        // None is left if a checkpoint has come since the survey.
-        return before.isEmpty()
-                || attempt(
-                        () ->
-                                freeSpace.spend(unflushedBytes(), work)
-                                        && dead.size() < before.size());
-    }
-
-    private long unflushedBytes() {
-        return family.property("rocksdb.cur-size-all-mem-tables");
-    }
-
-    /**
-     * Empties candidates in their order, as far as there is space for their blocks and for the
-     * flush that lets them go. Returns whether any is no candidate any more.
-     */
-    boolean empty(List<Candidate> candidates, long maxMovedBytes) {
-        if (candidates.isEmpty()) {
-            return false;
-        }
-        surveyed = Optional.empty();
-        return attempt(() -> new Emptying().run(candidates, maxMovedBytes));
     }
 
     boolean isCounting() {
         return stripes.counts().isCounting() && !family.isClosing();
     }
 
-    /** Counts one more page, if any is due. Returns whether the counts can be used. */
-    private boolean count(Survey survey) {
+    /** Counts one more page, if any is due. */
+    private void count() {
         SegmentCounts counts = stripes.counts();
         // One group at a time, so that the first is cleaned while the others are counted.
         if (liveBlocks.isDoubted() && !disk.isCounting()) {
-            counts.list(files, contents);
+            endPass();
+            counts.list(files);
             mover.betweenBatches(
                     () -> {
                         counts.beginCount();
@@ -369,132 +252,189 @@ public final class SegmentCleaner {
         }
         counts.advance(SegmentCounts.RECORDS_PER_PAGE);
         if (counts.isBehind() || !counts.isCounted()) {
-            // Any of it may be garbage, so writers wait and are not refused.
-            survey.addLater(segments.bytes());
-            changed();
+            isSurveyDue = true;
             freeSpace.progressed();
             disk.wake();
         }
-        return counts.isCounted();
     }
 
-    /** Segments that are emptied together. On the reclaimer's thread. */
-    private final class Emptying {
-        private static final int COST_PER_BLOCK = Block.BYTES + RECORD_BYTES_PER_BLOCK;
-        // Each may name 2,048 stripes, which are all in memory.
-        private static final int SEGMENTS_AT_ONCE = 64;
+    /**
+     * Deletes dead segments, after a flush if that is needed and fits. Returns whether any went.
+     */
+    boolean deleteDead() {
+        isSurveyDue = true;
+        Runnable flush =
+                () ->
+                        dead.flushing(
+                                () -> {
+                                    family.flush();
+                                    return true;
+                                });
+        // None is left if a checkpoint has come since the survey.
+        return dead.isEmpty()
+                || attempt(
+                        () ->
+                                dead.deleteSome()
+                                        || (freeSpace.spend(unflushedBytes(), flush)
+                                                && dead.deleteSome()));
+    }
 
-        private final List<Long> emptying = new ArrayList<>();
-        private final List<PlacedBlock> blocks = new ArrayList<>();
+    private long unflushedBytes() {
+        return family.property("rocksdb.cur-size-all-mem-tables");
+    }
 
-        boolean run(List<Candidate> candidates, long maxMovedBytes) {
-            if (affordableBlocks() < SEGMENT_BLOCKS && unflushedBytes() > BUFFER_GROWTH_BYTES) {
-                // Records take much less on the disk than in memory.
-                freeSpace.spend(unflushedBytes(), family::flush);
-            }
-            long affordable = affordableBlocks();
-            // Other groups' flushes need space meanwhile, but one segment must get through.
-            long share = Math.max(affordable / 4, Math.min(affordable, SEGMENT_BLOCKS));
-            long maxBlocks = Math.min(maxMovedBytes / Block.BYTES, share);
-            boolean worked = false;
-            List<Candidate> chosen = new ArrayList<>();
-            long counted = 0;
-            for (Candidate each : candidates) {
-                if (counted + each.liveBlocks() > maxBlocks || chosen.size() == SEGMENTS_AT_ONCE) {
-                    continue;
-                }
-                if (lookAt(each.segment()) == ClosedFile.UNKNOWN) {
-                    worked = true;
-                } else {
-                    stripes.watch(each.segment());
-                    chosen.add(each);
-                    counted += each.liveBlocks();
-                }
-            }
-            var live = contents.live(chosen.stream().map(Candidate::segment).toList());
-            for (Candidate each : chosen) {
-                worked |= take(each, live.get(each.segment()), maxBlocks);
-            }
-            return (!blocks.isEmpty()
-                            && freeSpace.spend((long) blocks.size() * COST_PER_BLOCK, this::move))
-                    || worked;
+    Optional<Pass> pass() {
+        return pass;
+    }
+
+    /**
+     * Begins a pass over the first candidates, and takes its first step.
+     *
+     * @param roundBytes what it may move if few look-ups find the blocks, or if space is short
+     * @param passBytes what it may take of the disk if a scan finds them; 0 while writers wait
+     * @return whether any is no candidate any more
+     */
+    boolean beginPass(List<Candidate> candidates, long roundBytes, long passBytes) {
+        return !candidates.isEmpty()
+                && attempt(
+                        () -> {
+                            long roundBlocks = affordable(roundBytes / Block.BYTES);
+                            List<Candidate> few =
+                                    first(candidates, roundBlocks, MAX_VICTIMS_BY_RUNS);
+                            long passBlocks =
+                                    Math.min(
+                                            passBytes / Pass.BYTES_PER_MOVE,
+                                            liveBlocks.total() / PASS_PART);
+                            List<Candidate> many =
+                                    passBytes == 0
+                                            ? few
+                                            : first(
+                                                    candidates,
+                                                    Math.max(roundBlocks, passBlocks),
+                                                    Integer.MAX_VALUE);
+                            boolean scans = isWorthAScan(many);
+                            return begin(scans ? many : few, scans, roundBytes);
+                        });
+    }
+
+    /** Leaves space for the flush that lets the victims go. */
+    private long affordable(long wantedBlocks) {
+        if (affordableBlocks() < Pass.SEGMENT_BLOCKS && unflushedBytes() > BUFFER_GROWTH_BYTES) {
+            // Records take much less on the disk than in memory.
+            freeSpace.spend(unflushedBytes(), family::flush);
         }
+        long blocks = affordableBlocks();
+        // Other groups' flushes need space meanwhile, but one segment must get through.
+        return Math.min(wantedBlocks, Math.max(blocks / 4, Math.min(blocks, Pass.SEGMENT_BLOCKS)));
+    }
 
-        private long affordableBlocks() {
-            long bytes = freeSpace.cleanerBytes() - unflushedBytes() - BUFFER_GROWTH_BYTES;
-            return Math.max(0, bytes) / COST_PER_BLOCK;
+    private long affordableBlocks() {
+        long bytes = freeSpace.cleanerBytes() - unflushedBytes() - BUFFER_GROWTH_BYTES;
+        return Math.max(0, bytes) / Pass.BYTES_PER_MOVE;
+    }
+
+    private static List<Candidate> first(List<Candidate> candidates, long maxBlocks, int most) {
+        List<Candidate> chosen = new ArrayList<>();
+        long blocks = 0;
+        for (Candidate each : candidates) {
+            if (blocks + each.liveBlocks() <= maxBlocks && chosen.size() < most) {
+                chosen.add(each);
+                blocks += each.liveBlocks();
+            }
         }
+        return chosen;
+    }
 
-        /** Returns whether the segment is dealt with, without a move. */
-        private boolean take(Candidate candidate, List<PlacedBlock> live, long maxBlocks) {
-            long segment = candidate.segment();
-            if (live.isEmpty()) {
-                emptied(segment);
-                return true;
-            }
-            if (blocks.size() + live.size() > maxBlocks
-                    || !Survey.isWorthMoving(live.size(), candidate.fileBlocks())) {
-                // It has more blocks than were counted.
-                return spared.add(segment);
-            }
-            emptying.add(segment);
-            blocks.addAll(live);
+    /** A segment of small writes names 2,048 stripes, and one of large writes 64. */
+    private boolean isWorthAScan(List<Candidate> victims) {
+        int count = Math.min(SAMPLED_VICTIMS, victims.size());
+        List<Candidate> sample =
+                IntStream.range(0, count)
+                        .mapToObj(i -> victims.get(i * victims.size() / count))
+                        .toList();
+        long named = contents.stripesOf(sample.stream().map(Candidate::segment).toList()).size();
+        boolean lacksRuns =
+                named * LoggedStripe.BLOCKS
+                        < sample.stream().mapToLong(Candidate::liveBlocks).sum();
+        long records = Math.max(lastScannedRecords, liveBlocks.total() / LoggedStripe.BLOCKS);
+        return lacksRuns || named * victims.size() * RECORDS_SCANNED_PER_LOOK_UP > records * count;
+    }
+
+    private boolean begin(List<Candidate> chosen, boolean scans, long stepBytes) {
+        if (chosen.isEmpty()) {
             return false;
         }
-
-        private void emptied(long segment) {
-            if (mover.betweenBatches(() -> stripes.endWatch(segment))) {
-                segments.setGoing(segment, true);
-                dead.put(segment, family.sequence());
+        isSurveyDue = true;
+        List<Candidate> victims = new ArrayList<>();
+        for (Candidate each : chosen) {
+            // The survey may have guessed its size.
+            int blocks = ClosedFile.blocks(surveyor.lookAt(each.segment()));
+            if (blocks > 0 && Survey.isWorthMoving(each.liveBlocks(), blocks)) {
+                victims.add(new Candidate(each.segment(), each.liveBlocks(), blocks, each.score()));
             }
         }
-
-        /** Blocks of sealed layers are never overwritten, so they get segments of their own. */
-        private void move() {
-            Set<LayerId> sealed =
-                    blocks.stream()
-                            .map(PlacedBlock::layer)
-                            .distinct()
-                            .filter(mover::isSealed)
-                            .collect(Collectors.toSet());
-            Predicate<PlacedBlock> isSealed = each -> sealed.contains(each.layer());
-            blocks.sort(
-                    Comparator.comparing(isSealed::test)
-                            .thenComparing(PlacedBlock::layer)
-                            .thenComparingLong(PlacedBlock::block));
-            while (!blocks.isEmpty()) {
-                boolean kind = isSealed.test(blocks.get(0));
-                List<PlacedBlock> next =
-                        blocks.stream()
-                                .limit(SEGMENT_BLOCKS)
-                                .takeWhile(each -> isSealed.test(each) == kind)
-                                .toList();
-                try {
-                    disk.moved((long) next.size() * Block.BYTES);
-                    mover.move(next);
-                    blocks.subList(0, next.size()).clear();
-                } catch (DamagedBlockException e) {
-                    leaveOut(e);
-                } catch (StoreException e) {
-                    spared.addAll(emptying);
-                    throw e;
-                }
-            }
-            emptying.forEach(this::emptied);
+        if (victims.isEmpty()) {
+            return true;
         }
+        Pass begun = new Pass(family, stripes, mover, victims);
+        pass = Optional.of(begun);
+        disk.passBegins(begun);
+        if (scans) {
+            begun.findByScan();
+        } else {
+            begun.findByRuns(contents);
+        }
+        return step(begun, stepBytes);
+    }
 
-        private void leaveOut(DamagedBlockException e) {
-            PlacedBlock block =
-                    blocks.stream()
-                            .filter(each -> each.layer().equals(e.layer()))
-                            .filter(each -> each.block() == e.block())
-                            .findFirst()
-                            .orElseThrow();
-            long segment = block.place().segment();
-            LOG.warn("Segment {} of {} stays for now: {}", segment, family.name(), e.getMessage());
-            spared.add(segment);
-            emptying.remove(Long.valueOf(segment));
-            blocks.removeIf(each -> each.place().segment() == segment);
+    /** Moves about so much for the pass under way. Returns false if that had to be abandoned. */
+    boolean advance(long stepBytes) {
+        return attempt(() -> step(pass.orElseThrow(), stepBytes));
+    }
+
+    private boolean step(Pass current, long stepBytes) {
+        long scannedBefore = current.scannedBytes();
+        List<List<PlacedBlock>> outputs = current.nextOutputs((int) (stepBytes / Block.BYTES));
+        disk.totals().scannedBytes().add(current.scannedBytes() - scannedBefore);
+        long blocks = outputs.stream().mapToLong(List::size).sum();
+        Runnable move =
+                () -> {
+                    disk.moved(blocks * Block.BYTES);
+                    current.move(outputs);
+                };
+        if (blocks > 0 && !freeSpace.spend(blocks * Pass.BYTES_PER_MOVE, move)) {
+            endPass();
+            return false;
+        }
+        freeSpace.progressed();
+        stripes.counts().advance(SegmentCounts.RECORDS_PER_PAGE);
+        current.outcome().ifPresent(outcome -> finish(current, outcome));
+        note(surveyed);
+        return true;
+    }
+
+    private void finish(Pass ended, Pass.Outcome outcome) {
+        dead.add(outcome.emptied());
+        surveyor.spare(outcome.damaged());
+        surveyor.spare(outcome.miscounted());
+        if (!outcome.miscounted().isEmpty()) {
+            LOG.warn(
+                    "{} segments of {} stay, since they count blocks that were not found",
+                    outcome.miscounted().size(),
+                    family.name());
+            liveBlocks.doubt();
+        }
+        lastScannedRecords = Math.max(lastScannedRecords / 2, ended.scannedRecords());
+        disk.totals().passes().increment();
+        endPass();
+    }
+
+    /** The victims of an unfinished pass stay, and are emptier than before. */
+    void endPass() {
+        if (pass.isPresent()) {
+            pass.get().end();
+            pass = Optional.empty();
+            isSurveyDue = true;
         }
     }
 }

@@ -1,18 +1,15 @@
 package io.mirach.server.store.segment;
 
-import io.mirach.model.LayerId;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LoggedRun;
 import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.rocks.RecordScan;
-import io.netty.util.collection.LongObjectHashMap;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
@@ -48,33 +45,22 @@ final class SegmentContents {
                 });
     }
 
-    /**
-     * The blocks that still lie in each of some segments, by layer and block. Their indexes are 0.
-     * Reads each stripe once, in key order.
-     */
-    Map<Long, List<PlacedBlock>> live(Collection<Long> segments) {
-        LongObjectHashMap<List<PlacedBlock>> live = new LongObjectHashMap<>();
-        segments.forEach(segment -> live.put(segment, new ArrayList<>()));
+    /** Visits the blocks that still lie in some segments, by layer and block. */
+    void live(Collection<Long> segments, Consumer<PlacedBlock> visitor) {
+        SegmentTally wanted = new SegmentTally();
+        segments.forEach(segment -> wanted.add(segment, 1));
         List<StripeKey> all = stripesOf(segments);
         for (int from = 0; from < all.size(); from += STRIPES_AT_ONCE) {
             List<StripeKey> keys = all.subList(from, Math.min(all.size(), from + STRIPES_AT_ONCE));
             List<byte[]> records = stripes.committed(keys);
             for (int i = 0; i < keys.size(); i++) {
-                LayerId layer = new LayerId(keys.get(i).layer());
-                LoggedStripe.forEachIn(
-                        keys.get(i).number(),
-                        records.get(i),
-                        live::containsKey,
-                        (block, place) ->
-                                live.get(place.segment())
-                                        .add(new PlacedBlock(layer, block, place, 0)));
+                keys.get(i).forEachIn(records.get(i), wanted::has, visitor);
             }
         }
-        return new HashMap<>(live);
     }
 
     /** Those of which blocks have lain in the segments, ascending. */
-    private List<StripeKey> stripesOf(Collection<Long> segments) {
+    List<StripeKey> stripesOf(Collection<Long> segments) {
         List<StripeKey> found = new ArrayList<>();
         for (long segment : segments) {
             RecordScan.range(
@@ -93,15 +79,17 @@ final class SegmentContents {
         }
     }
 
-    /** The segment is no more. */
-    void forget(long segment) {
+    /** The segments are no more. */
+    void forget(List<Long> segments) {
         family.writeAfter(
                 (db, handle) -> {
                     WriteBatch batch = new WriteBatch();
-                    batch.deleteRange(
-                            handle,
-                            ChunkKeys.loggedRun(segment, 0),
-                            ChunkKeys.loggedRun(segment + 1, 0));
+                    for (long segment : segments) {
+                        batch.deleteRange(
+                                handle,
+                                ChunkKeys.loggedRun(segment, 0),
+                                ChunkKeys.loggedRun(segment + 1, 0));
+                    }
                     return batch;
                 });
     }

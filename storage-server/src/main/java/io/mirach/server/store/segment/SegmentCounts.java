@@ -4,7 +4,6 @@ import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.rocks.RecordScan;
-import io.netty.util.collection.LongObjectHashMap;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,8 +24,10 @@ import org.slf4j.LoggerFactory;
  * disk's cleaning wait for a large scan. On the reclaimer's thread, unless a method says otherwise.
  */
 public final class SegmentCounts {
-    /** The records of up to 8 GiB of blocks. */
-    static final int RECORDS_PER_PAGE = 64 << 10;
+    /** The records of up to 8 GiB of blocks. The simulation's groups are too small for that. */
+    static final int RECORDS_PER_PAGE = Integer.getInteger("mirach.recordsPerPage", 64 << 10);
+
+    private static final int SEEKS_PER_PAGE = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentCounts.class);
 
@@ -36,6 +37,7 @@ public final class SegmentCounts {
         final Snapshot snapshot = family.hold(() -> segment -> false);
         // Deleted since the snapshot; their numbers may be in use again. Under SegmentCounts.this.
         final Set<Long> gone = new HashSet<>();
+        final SegmentTally found = new SegmentTally();
         final int sign;
         final byte[] end;
         byte[] next;
@@ -53,6 +55,7 @@ public final class SegmentCounts {
     // By layer. Confined to who holds the batch.
     private final Map<Long, Scan> uncommitted = new HashMap<>();
     private long recordsRead;
+    private OptionalLong unlisted = OptionalLong.of(0);
     private final AtomicBoolean placesDeleted = new AtomicBoolean();
 
     SegmentCounts(ColumnFamily family, LiveBlocks liveBlocks) {
@@ -82,8 +85,8 @@ public final class SegmentCounts {
         uncommitted.clear();
     }
 
-    /** Makes all segments known, also those that are only a file or only records. */
-    void list(SegmentFiles files, SegmentContents contents) {
+    /** Makes all files known, also those in which no block lies. */
+    void list(SegmentFiles files) {
         try {
             files.segments(family.name()).stream()
                     .sorted()
@@ -91,9 +94,14 @@ public final class SegmentCounts {
         } catch (IOException e) {
             LOG.warn("The segments of {} cannot be listed", family.name(), e);
         }
-        OptionalLong known = contents.firstFrom(0);
-        for (; known.isPresent(); known = contents.firstFrom(known.getAsLong() + 1)) {
-            liveBlocks.add(known.getAsLong(), 0);
+    }
+
+    /** Makes more segments known of which a crash may have left only the runs. */
+    void listMore(SegmentContents contents) {
+        for (int i = 0; i < SEEKS_PER_PAGE && unlisted.isPresent(); i++) {
+            OptionalLong known = contents.firstFrom(unlisted.getAsLong());
+            known.ifPresent(segment -> liveBlocks.add(segment, 0));
+            unlisted = known.isPresent() ? OptionalLong.of(known.getAsLong() + 1) : known;
         }
     }
 
@@ -125,6 +133,11 @@ public final class SegmentCounts {
         return !liveBlocks.isDoubted() && !isCounting();
     }
 
+    /** Whether the counts can be used, and no block lies in a segment by them. */
+    boolean isEmpty(long segment) {
+        return isCounted() && liveBlocks.count(segment) == 0;
+    }
+
     /** Whether {@link #advance} has work. For any thread. */
     public boolean isBehind() {
         return !scans.isEmpty();
@@ -152,16 +165,7 @@ public final class SegmentCounts {
     }
 
     private void readPage(Scan scan, long maxRecords) {
-        LongObjectHashMap<int[]> found = new LongObjectHashMap<>();
-        LoggedStripe.RunVisitor tally =
-                (segment, blocks) -> {
-                    int[] count = found.get(segment);
-                    if (count == null) {
-                        found.put(segment, new int[] {blocks});
-                    } else {
-                        count[0] += blocks;
-                    }
-                };
+        LoggedStripe.RunVisitor tally = scan.found::add;
         Optional<byte[]> next =
                 RecordScan.page(
                         family,
@@ -173,13 +177,13 @@ public final class SegmentCounts {
                             recordsRead++;
                             LoggedStripe.forEachRun(at.value(), tally);
                         });
-        if (scan.sign < 0 && !found.isEmpty()) {
+        if (scan.sign < 0 && !scan.found.isEmpty()) {
             placesDeleted.set(true);
         }
-        found.forEach((segment, count) -> add(scan, segment, count[0]));
         if (next.isPresent()) {
             scan.next = next.get();
         } else {
+            scan.found.forEach((segment, blocks) -> add(scan, segment, blocks));
             family.release(scans.remove().snapshot);
         }
     }

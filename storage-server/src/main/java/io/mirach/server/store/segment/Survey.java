@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 
 /** What cleaning one group would yield, and its best segments. Confined to one thread. */
 final class Survey {
-    private static final int MAX_CANDIDATES = 256;
+    private static final int MIN_CANDIDATES = 256;
     private static final int USUAL_LIVE_PERCENT = 95;
     // Fifty moves for each block gained are only better than refusing writes.
     private static final int MAX_LIVE_PERCENT = 98;
@@ -33,9 +33,15 @@ final class Survey {
     }
 
     private final Queue<Candidate> best = new PriorityQueue<>(BY_SCORE);
+    private final int maxCandidates;
     private long movableBytes;
     private long deadBytes;
     private long laterBytes;
+    private boolean isAssumed;
+
+    Survey(int wantedCandidates) {
+        this.maxCandidates = Math.max(MIN_CANDIDATES, wantedCandidates);
+    }
 
     static boolean isWorthMoving(int liveBlocks, int fileBlocks) {
         return 100L * liveBlocks <= (long) MAX_LIVE_PERCENT * fileBlocks;
@@ -57,10 +63,10 @@ final class Survey {
         movableBytes += (long) gain * Block.BYTES;
         double weight = Math.min(MAX_AGE, MIN_AGE + age);
         double score = liveBlocks == 0 ? Double.MAX_VALUE : weight * gain / liveBlocks;
-        if (best.size() == MAX_CANDIDATES && score > best.element().score) {
+        if (best.size() == maxCandidates && score > best.element().score) {
             best.remove();
         }
-        if (best.size() < MAX_CANDIDATES) {
+        if (best.size() < maxCandidates) {
             best.add(new Candidate(segment, liveBlocks, fileBlocks, score));
         }
     }
@@ -72,6 +78,17 @@ final class Survey {
     /** See {@link Garbage#laterBytes}. */
     void addLater(long bytes) {
         laterBytes += bytes;
+    }
+
+    /** The group is not counted yet, so it has no candidates. */
+    void assume(Garbage garbage) {
+        movableBytes += garbage.freeableBytes();
+        laterBytes += garbage.laterBytes();
+        isAssumed = true;
+    }
+
+    boolean isAssumed() {
+        return isAssumed;
     }
 
     /** The best first. */

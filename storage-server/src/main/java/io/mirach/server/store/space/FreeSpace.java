@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * Watches the room on a data dir's disk, so that writes are refused before the Raft log or RocksDB
  * runs out of it: that would end the process. What is kept back is enough to go on logging
  * discards, deletions and fences, to flush, and to compact. Space is granted before it is written,
- * so that all groups together cannot take more than there is. Thread-safe; only {@link
- * #cleanerBytes} and {@link #spend} block.
+ * so that all groups together cannot take more than there is. Thread-safe; only {@link #measure},
+ * {@link #cleanerBytes} and {@link #spend} block.
  */
 public final class FreeSpace implements AutoCloseable {
     /** How much of a large disk may be live data. */
@@ -64,7 +64,7 @@ public final class FreeSpace implements AutoCloseable {
     private final AtomicLong spendingBytes = new AtomicLong();
     // All below under this.
     private long expiringBytes;
-    private long deadBytes;
+    private long returningBytes;
     private long movedBytes;
     private long stalledIntervals;
     private long fullIntervals;
@@ -112,7 +112,12 @@ public final class FreeSpace implements AutoCloseable {
         return gate;
     }
 
-    /** Whether the reserve is reached, so that no new writes are taken. */
+    /** The gate for work that keeps segments from being deleted: it must end at the reserve. */
+    public WriteGate gateForHolds() {
+        return isLow() ? gate.orStricter(WriteGate.WAIT) : gate;
+    }
+
+    /** Whether the reserve is reached. Writes then go on only while cleaning can help. */
     public boolean isLow() {
         return room == Room.LOW;
     }
@@ -170,11 +175,11 @@ public final class FreeSpace implements AutoCloseable {
     /**
      * The cleaner says what writers can wait for.
      *
-     * @param deadBytes the part of it that only waits for a flush
+     * @param returningBytes what is as good as free, less what a pass has reserved
      */
-    public synchronized void expect(Garbage found, long deadBytes) {
+    public synchronized void expect(Garbage found, long returningBytes) {
         garbage = found;
-        this.deadBytes = deadBytes;
+        this.returningBytes = returningBytes;
         movedBytes = 0;
         judge(usableBytes);
     }
@@ -197,7 +202,12 @@ public final class FreeSpace implements AutoCloseable {
         return garbage;
     }
 
-    /** What can be written before writes stop. */
+    /** What can be written before writes wait for the cleaner. */
+    public long roomBytes() {
+        return limits.roomBytes(usableBytes);
+    }
+
+    /** What can be written before the reserve is reached. */
     public long aboveReserveBytes() {
         return usableBytes - limits.reserveBytes();
     }
@@ -280,7 +290,8 @@ public final class FreeSpace implements AutoCloseable {
         }
     }
 
-    private void measure() {
+    /** After space was freed: the next measurement may be 100 ms away. */
+    public void measure() {
         synchronized (measuring) {
             try {
                 judge(probe.usableBytes());
@@ -295,7 +306,7 @@ public final class FreeSpace implements AutoCloseable {
     }
 
     private synchronized void judge(long nowUsableBytes) {
-        boolean wasLow = isLow();
+        WriteGate before = gate;
         if (nowUsableBytes - usableBytes >= PROGRESS_BYTES) {
             stalledIntervals = 0;
         }
@@ -304,15 +315,14 @@ public final class FreeSpace implements AutoCloseable {
         boolean hasJustFilled = gate.isFull() && fullIntervals < REFUSING_INTERVALS;
         RoomLimits inForce = hasJustFilled ? limits : limits.reachable(nowUsableBytes, expected);
         Room now = inForce.judge(nowUsableBytes, room);
-        gate = inForce.gate(nowUsableBytes, deadBytes + movedBytes, now, expected);
+        gate = inForce.gate(nowUsableBytes, returningBytes + movedBytes, now, expected, before);
         room = now;
-        if (isLow() && !wasLow) {
+        if (before.admitsWrites() && !gate.admitsWrites()) {
             LOG.error(
-                    "{} has {} MiB left: writes stop until it has {} MiB",
+                    "{} has {} MiB left: writes stop until space is freed",
                     dir,
-                    nowUsableBytes >> 20,
-                    limits.enoughBytes() >> 20);
-        } else if (!isLow() && wasLow) {
+                    nowUsableBytes >> 20);
+        } else if (!before.admitsWrites() && gate.admitsWrites()) {
             LOG.info("{} has {} MiB left: writes go on", dir, nowUsableBytes >> 20);
         }
     }

@@ -5,6 +5,6 @@ public enum Room {
     AMPLE,
     /** Garbage is collected harder. */
     SCARCE,
-    /** Writes are refused; what is left is for logging, flushing and collecting garbage. */
+    /** The reserve is reached. Most of it is for logging, flushing and collecting garbage. */
     LOW
 }

@@ -25,8 +25,9 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
     private static final long LAST_BYTES = 16 * MIB;
     // The more garbage there is, the emptier are the segments, so the cleaner starts late.
     private static final int GARBAGE_PER_SPARE = 3;
-    // It has a lead on the throttle. More spare space than this slows nobody on any disk.
+    // It has a lead on the throttle.
     private static final int GARBAGE_PER_THROTTLED = 2 * GARBAGE_PER_SPARE;
+    // More room than this and the reserve slows nobody, whatever garbage a deletion leaves.
     private static final long MAX_THROTTLED_BYTES = 2048 * MIB;
 
     RoomLimits {
@@ -68,7 +69,7 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
      * overwrites would then be refused for good.
      */
     RoomLimits reachable(long usableBytes, Garbage garbage) {
-        long narrow = reserveBytes + (enoughBytes - reserveBytes) / NARROW_GAP_PART;
+        long narrow = reserveBytes + resumingBytes();
         return canBeCleaned(usableBytes, garbage)
                 ? this
                 : new RoomLimits(reserveBytes, narrow, scarceBytes);
@@ -86,6 +87,13 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
         };
     }
 
+    /**
+     * What writers and the cleaner may take: while cleaning can help, a quarter of the reserve too.
+     */
+    long roomBytes(long usableBytes) {
+        return usableBytes - reserveBytes / 4 * 3;
+    }
+
     long spareBytes(long usableBytes) {
         return Math.max(0, usableBytes - enoughBytes);
     }
@@ -94,19 +102,29 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
         return garbage.freeableBytes() / GARBAGE_PER_SPARE > spareBytes(usableBytes);
     }
 
+    /** Writes that have stopped resume with so much room. */
+    long resumingBytes() {
+        return (enoughBytes - reserveBytes) / NARROW_GAP_PART;
+    }
+
     /**
-     * @param returningBytes see {@link FreeSpace#moved}
+     * @param returningBytes see {@link FreeSpace#expect}
+     * @param before the gate when it was last judged
      */
-    WriteGate gate(long usableBytes, long returningBytes, Room room, Garbage garbage) {
-        if (room == Room.LOW) {
-            return canBeCleaned(usableBytes, garbage) ? WriteGate.WAIT : WriteGate.FULL;
+    WriteGate gate(
+            long usableBytes, long returningBytes, Room room, Garbage garbage, WriteGate before) {
+        if (!canBeCleaned(usableBytes, garbage)) {
+            return room == Room.LOW ? WriteGate.FULL : WriteGate.OPEN;
         }
+        if (roomBytes(usableBytes) < (before.admitsWrites() ? 0 : resumingBytes())) {
+            return WriteGate.WAIT;
+        }
+        long most = Math.max(MAX_THROTTLED_BYTES, reserveBytes);
         long throttled =
-                Math.min(MAX_THROTTLED_BYTES, garbage.freeableBytes() / GARBAGE_PER_THROTTLED);
-        long spare = spareBytes(usableBytes + returningBytes);
-        return spare >= throttled
-                ? WriteGate.OPEN
-                : WriteGate.slowedBy(1 - (double) spare / throttled);
+                Math.max(
+                        roomBytes(enoughBytes),
+                        Math.min(most, garbage.freeableBytes() / GARBAGE_PER_THROTTLED));
+        return WriteGate.slowedBy(1 - (double) roomBytes(usableBytes + returningBytes) / throttled);
     }
 
     /**

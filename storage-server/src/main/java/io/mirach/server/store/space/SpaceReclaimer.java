@@ -5,6 +5,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -17,14 +20,31 @@ import org.slf4j.LoggerFactory;
  * time. Its queue is bounded by the number of column families: each has few tasks in it.
  */
 public final class SpaceReclaimer {
+    /** The number of {@link #copiers}. */
+    public static final int COPIERS = 2;
+
     private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
 
     private final ScheduledExecutorService executor;
+    private final ExecutorService copiers;
     // Confined to its thread.
     private final Set<BooleanSupplier> turns = new LinkedHashSet<>();
 
     public SpaceReclaimer(Path dir) {
         this.executor = Scheduler.timer("store-reclaim-" + dir.getFileName());
+        this.copiers =
+                Scheduler.workers(
+                        COPIERS,
+                        Duration.ofMinutes(1),
+                        new LinkedBlockingQueue<>(),
+                        task -> Scheduler.daemon("store-move-" + dir.getFileName(), task));
+    }
+
+    /**
+     * Threads that copy data while the reclaimer changes records. It waits for what it gives them.
+     */
+    public Executor copiers() {
+        return copiers;
     }
 
     /**
@@ -67,6 +87,8 @@ public final class SpaceReclaimer {
     /** Takes no further tasks and forgets those that wait. */
     public void stop() {
         executor.shutdownNow();
+        // Not their tasks: the reclaimer may be waiting for one.
+        copiers.shutdown();
     }
 
     /** Waits for the task under way. Column families must be closing, so that it is cut short. */
@@ -75,7 +97,8 @@ public final class SpaceReclaimer {
         try {
             while (true) {
                 try {
-                    if (executor.awaitTermination(1, TimeUnit.MINUTES)) {
+                    if (executor.awaitTermination(1, TimeUnit.MINUTES)
+                            && copiers.awaitTermination(1, TimeUnit.MINUTES)) {
                         return;
                     }
                     LOG.warn("still waiting for a compaction to end");

@@ -130,14 +130,18 @@ class LoggedStripesTest {
     }
 
     @Test
-    void aSharedPlaceEndsOnlyTheWatchOfItsSegment() {
-        stripes.watch(OLD.segment());
-        stripes.watch(OLD.segment() + 1);
-        stripes.setPlace(LAYER + 1, 0, OLD);
-        stripes.shares(LAYER + 1, 0, OLD.segment());
-        commit(() -> {});
-        assertThat(stripes.endWatch(OLD.segment())).isFalse();
-        assertThat(stripes.endWatch(OLD.segment() + 1)).isTrue();
+    void recordsAreFoundWhetherTheyLieCloseTogetherOrFarApart() {
+        fill(2, 100);
+        List<StripeKey> keys =
+                List.of(
+                        new StripeKey(LAYER, 0),
+                        new StripeKey(LAYER, 1),
+                        new StripeKey(2, 1),
+                        new StripeKey(2, 90),
+                        new StripeKey(2, 100));
+        assertThat(stripes.committed(keys))
+                .map(record -> LoggedStripe.place(record, 0))
+                .containsExactly(OLD, null, NEW, NEW, null);
     }
 
     private void readingAhead(Runnable batch) {

@@ -9,7 +9,7 @@ class SurveyTest {
 
     @Test
     void anOldSegmentGoesBeforeAnEmptierYoungOneUnlessItIsNearlyFull() {
-        Survey survey = new Survey();
+        Survey survey = new Survey(0);
         survey.addCandidate(1, 1940, 2048, 100_000);
         survey.addCandidate(2, 1400, 2048, 0.5);
         survey.addCandidate(3, 1700, 2048, 3);

@@ -50,7 +50,7 @@ class FreeSpaceTest {
     }
 
     @Test
-    void theCleanerStartsBeforeWritesSlowDownAndTheyStopOnlyAtTheReserve() {
+    void theCleanerStartsBeforeWritesSlowDownAndTheyStopOnlyAQuarterIntoTheReserve() {
         space.expect(new Garbage(3000 * MIB, 0), 0);
         measure(1300);
         assertThat(space.isShort()).isFalse();
@@ -58,13 +58,27 @@ class FreeSpaceTest {
         assertThat(space.isShort()).isTrue();
         assertThat(space.gate()).isEqualTo(WriteGate.OPEN);
         long rate = Long.MAX_VALUE;
-        for (int free = 746; free >= 256; free -= 10) {
+        for (int free = 682; free >= 192; free -= 10) {
             measure(free);
             assertThat(space.gate().bytesPerSecond()).isPositive().isLessThan(rate);
             rate = space.gate().bytesPerSecond();
         }
-        measure(255);
+        measure(191);
         assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
+    }
+
+    @Test
+    void aLargeDiskAtItsReserveTakesWritesAndSlowsThemLongBefore() throws IOException {
+        RoomLimits limits = RoomLimits.of(8L << 40, 0);
+        FreeSpace disk = new FreeSpace(Path.of("disk"), usable::get, limits);
+        disk.close();
+        disk.expect(new Garbage(900 * 1024 * MIB, 0), 0);
+        long reserve = limits.reserveBytes() / MIB;
+        assertThat(gateAt(disk, reserve + 100 * 1024).isSlowed()).isTrue();
+        assertThat(gateAt(disk, reserve - 1).bytesPerSecond()).isGreaterThan(2 * MIB);
+        assertThat(gateAt(disk, reserve / 4 * 3 - 1)).isEqualTo(WriteGate.WAIT);
+        assertThat(gateAt(disk, reserve / 4 * 3 + 20)).isEqualTo(WriteGate.WAIT);
+        assertThat(gateAt(disk, reserve / 4 * 3 + 40).isSlowed()).isTrue();
     }
 
     @Test
@@ -101,15 +115,15 @@ class FreeSpaceTest {
 
     @Test
     void writesAreRefusedIfTooLittleCanBeFreedOrNothingIsFreedForLong() {
-        measure(200);
-        space.expect(new Garbage(30 * MIB, 20 * MIB), 0);
+        measure(180);
+        space.expect(new Garbage(50 * MIB, 20 * MIB), 0);
         assertThat(space.gate()).isEqualTo(WriteGate.FULL);
-        space.expect(new Garbage(30 * MIB, 30 * MIB), 0);
+        space.expect(new Garbage(50 * MIB, 30 * MIB), 0);
         assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
         IntStream.range(0, FreeSpace.PATIENT_INTERVALS).forEach(i -> space.endInterval());
-        measure(200);
+        measure(180);
         assertThat(space.gate()).isEqualTo(WriteGate.FULL);
-        measure(208);
+        measure(188);
         assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
     }
 
@@ -118,7 +132,7 @@ class FreeSpaceTest {
         space.expect(new Garbage(0, 100 * MIB), 0);
         for (int step = 0; step < 3; step++) {
             IntStream.range(1, FreeSpace.PATIENT_INTERVALS).forEach(i -> space.endInterval());
-            measure(200);
+            measure(180);
             assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
             space.progressed();
         }
@@ -145,10 +159,10 @@ class FreeSpaceTest {
     void overwritesGoOnAfterLiveDataHasGrownIntoTheGap() throws IOException {
         FreeSpace disk = withGap();
         disk.expect(new Garbage(45 * MIB, 0), 0);
-        assertThat(gateAt(disk, 255)).isEqualTo(WriteGate.WAIT);
+        assertThat(gateAt(disk, 255).isSlowed()).isTrue();
         disk.moved(64 * MIB);
         assertThat(gateAt(disk, 191)).as("amid a round").isEqualTo(WriteGate.WAIT);
-        assertThat(gateAt(disk, 300)).isEqualTo(WriteGate.WAIT);
+        assertThat(gateAt(disk, 300).admitsWrites()).isTrue();
         disk.expect(Garbage.NONE, 0);
         assertThat(disk.gate()).isEqualTo(WriteGate.OPEN);
     }
@@ -168,7 +182,7 @@ class FreeSpaceTest {
         FreeSpace disk = withGap();
         disk.expect(new Garbage(0, 30 * MIB), 0);
         gateAt(disk, 255);
-        assertThat(gateAt(disk, 300)).isEqualTo(WriteGate.WAIT);
+        assertThat(gateAt(disk, 300).isSlowed()).isTrue();
         IntStream.range(0, FreeSpace.PATIENT_INTERVALS).forEach(i -> disk.endInterval());
         assertThat(gateAt(disk, 300)).isEqualTo(WriteGate.OPEN);
     }
