@@ -12,11 +12,14 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The thread that writes the small entries of all logs of a data dir, in rounds. Whatever may take
@@ -24,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class LogWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
     private static final long IDLE_SECONDS = 5;
     // By the directory of all replicas: Ratis tells a log nothing but its storage. Guarded by
     // itself.
@@ -56,9 +60,10 @@ public final class LogWriter {
     private final Queue<Log> ready = new ConcurrentLinkedQueue<>();
     private final Runnable wake = this::wake;
     private int logs; // Guarded by WRITERS.
+    private boolean toldOfNoHelper; // Confined to the thread.
     private volatile boolean running = true;
 
-    private LogWriter(File directory, String name) {
+    private LogWriter(File directory, String name, ThreadFactory helperThreads) {
         this.directory = directory;
         this.thread = new LogThread(this::run, "mirach-log-" + name);
         this.helpers =
@@ -68,7 +73,7 @@ public final class LogWriter {
                         IDLE_SECONDS,
                         TimeUnit.SECONDS,
                         new SynchronousQueue<>(),
-                        task -> new LogThread(task, "mirach-log-helper-" + name));
+                        helperThreads);
     }
 
     /** Whether the current thread is one that syncs logs. */
@@ -78,10 +83,14 @@ public final class LogWriter {
 
     /** The writer of a data dir, which runs until each log has called {@link #leave}. */
     static LogWriter join(File directory, String name) {
+        return join(directory, name, task -> new LogThread(task, "mirach-log-helper-" + name));
+    }
+
+    static LogWriter join(File directory, String name, ThreadFactory helperThreads) {
         synchronized (WRITERS) {
             LogWriter writer = WRITERS.get(directory);
             if (writer == null) {
-                writer = new LogWriter(directory, name);
+                writer = new LogWriter(directory, name, helperThreads);
                 writer.thread.start();
                 WRITERS.put(directory, writer);
             }
@@ -136,20 +145,51 @@ public final class LogWriter {
     private void round(@Nullable WriteQueue queue) {
         List<Log> members = new ArrayList<>();
         List<WriteQueue.Write> writes = new ArrayList<>();
+        List<Log> unhelped = new ArrayList<>();
         for (int i = 0; i < WriteQueue.MAX_WRITES && !ready.isEmpty(); i++) {
             Log log = ready.remove();
             try {
                 WriteQueue.Write write = queue == null ? null : log.beginRound();
-                if (write == null) {
-                    helpers.execute(log::runAlone);
-                } else {
+                if (write != null) {
                     members.add(log);
                     writes.add(write);
+                } else if (!handToHelper(log)) {
+                    unhelped.add(log);
                 }
             } catch (Throwable t) {
                 log.fail(t);
             }
         }
+        finish(queue, members, writes);
+        // Only now: such a task may block, and whoever closes a member waits for its round.
+        for (Log log : unhelped) {
+            try {
+                log.runAlone();
+            } catch (Throwable t) {
+                log.fail(t);
+            }
+        }
+    }
+
+    /** False if no thread can start, as at a limit of processes. */
+    private boolean handToHelper(Log log) {
+        try {
+            helpers.execute(log::runAlone);
+            return true;
+        } catch (OutOfMemoryError noThread) {
+            if (!toldOfNoHelper) {
+                toldOfNoHelper = true;
+                LOG.warn(
+                        "The logs in {} wait for each other while no thread can start: {}",
+                        directory,
+                        noThread.toString());
+            }
+            return false;
+        }
+    }
+
+    private static void finish(
+            @Nullable WriteQueue queue, List<Log> members, List<WriteQueue.Write> writes) {
         try {
             // A single write is quicker by blocking calls.
             if (queue != null && writes.size() > 1) {
