@@ -92,8 +92,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         store = current;
         tables = GroupTables.of(current.tables());
         windows = new WindowCache(current, current.cacheCapacity(WINDOWS_KEPT));
-        ExtentCache extents =
-                new ExtentCache(current, prefetch, current.cacheCapacity(EXTENTS_KEPT));
+        ExtentCache extents = new ExtentCache(current, current.cacheCapacity(EXTENTS_KEPT));
         blocks = new BlockWriter(groupId, current, extents, damageListener);
         changes = new TableChanges(blocks, new TailCut(current, blocks), windows, tables);
         layers = new LayerChanges(changes, blocks, new BlockMover(blocks, extents));

@@ -28,7 +28,6 @@ final class ExtentCache {
     private record ExtentKey(LayerId layer, long extent) {}
 
     private final ChunkStore store;
-    private final RecordPrefetch prefetch;
     private final IntSupplier capacity;
     private final Map<ExtentKey, ExtentRecord> records = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<ExtentKey, BelowHead> below = new LinkedHashMap<>(16, 0.75f, true);
@@ -37,8 +36,7 @@ final class ExtentCache {
     /**
      * @param capacity records kept between entries; each takes up to 400 bytes with 4 MiB extents
      */
-    ExtentCache(ChunkStore store, RecordPrefetch prefetch, IntSupplier capacity) {
-        this.prefetch = prefetch;
+    ExtentCache(ChunkStore store, IntSupplier capacity) {
         this.store = store;
         this.capacity = capacity;
     }
@@ -49,7 +47,7 @@ final class ExtentCache {
         ExtentRecord record = records.get(key);
         if (record == null) {
             record =
-                    prefetch.timed(() -> store.extent(layer, extent, blocksPerExtent))
+                    store.extent(layer, extent, blocksPerExtent)
                             .orElseGet(() -> ExtentRecord.empty(blocksPerExtent));
             records.put(key, record);
         }

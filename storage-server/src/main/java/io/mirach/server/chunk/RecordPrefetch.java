@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 /**
  * Has the readers of a data dir fetch the records that an appended entry will need, side by side,
  * while the log is synced. Apply would read them one after the other. This only warms RocksDB's
- * cache. It runs only while reads of records wait for the disk: otherwise the hand-over costs more
- * than the read. Thread-safe; never blocks but in {@link #timed}.
+ * cache. It runs only while records are missing there: otherwise the hand-over costs more than the
+ * read. Now and then it fetches for one write, to find that out. Thread-safe; never blocks.
  */
 final class RecordPrefetch {
     /** Reads what a write of a block looks at. */
@@ -24,14 +24,19 @@ final class RecordPrefetch {
     }
 
     // A quick disk takes so long.
-    static final long SLOW_NANOS = TimeUnit.MICROSECONDS.toNanos(70);
-    // So fetching goes on while one read in so many is slow.
-    static final int FETCHES_PER_SLOW_READ = 8;
+    static final long DISK_NANOS = TimeUnit.MICROSECONDS.toNanos(70);
+    // So fetching goes on while one read in so many waits for the disk.
+    static final int FETCHES_PER_DISK_READ = 8;
+    // The same for the page cache. Less is gained, and a busy processor may be the cause.
+    static final long PAGE_CACHE_NANOS = TimeUnit.MICROSECONDS.toNanos(25);
+    static final int FETCHES_PER_PAGE_CACHE_READ = 2;
+    static final int ENTRIES_PER_PROBE = 64;
     private static final int MAX_CREDIT = 1024;
 
     private final Records records;
     private final LongSupplier nanoTime;
     private final AtomicInteger credit = new AtomicInteger();
+    private final AtomicInteger skipped = new AtomicInteger();
     private volatile Executor readers = fetch -> {};
 
     RecordPrefetch(Records records, LongSupplier nanoTime) {
@@ -46,22 +51,17 @@ final class RecordPrefetch {
         readers = threads;
     }
 
-    /** Runs a read of apply's, and notes whether it was slow. */
-    <T> T timed(Supplier<T> read) {
-        long start = nanoTime.getAsLong();
-        T found = read.get();
-        ended(start);
-        return found;
-    }
-
     private void ended(long startNanos) {
-        if (nanoTime.getAsLong() - startNanos >= SLOW_NANOS && credit.get() < MAX_CREDIT) {
-            credit.addAndGet(FETCHES_PER_SLOW_READ);
+        long nanos = nanoTime.getAsLong() - startNanos;
+        if (nanos >= PAGE_CACHE_NANOS && credit.get() < MAX_CREDIT) {
+            credit.addAndGet(
+                    nanos >= DISK_NANOS ? FETCHES_PER_DISK_READ : FETCHES_PER_PAGE_CACHE_READ);
         }
     }
 
     void appended(Supplier<List<ByteBuf>> commands, GroupTables tables) {
-        if (credit.get() <= 0) {
+        boolean isProbe = credit.get() <= 0;
+        if (isProbe && skipped.incrementAndGet() % ENTRIES_PER_PROBE != 0) {
             return;
         }
         for (ByteBuf bytes : commands.get()) {
@@ -70,12 +70,17 @@ final class RecordPrefetch {
                 fetch(write.identity(), write.offsetBytes(), tables);
             } else if (command instanceof ChunkCommand.Zero zero) {
                 fetch(zero.identity(), zero.offsetBytes(), tables);
+            } else {
+                continue;
             }
+            if (isProbe) {
+                return;
+            }
+            credit.decrementAndGet();
         }
     }
 
     private void fetch(WriteIdentity write, long offsetBytes, GroupTables tables) {
-        credit.decrementAndGet();
         readers.execute(
                 () ->
                         tables.volume(write.volume())

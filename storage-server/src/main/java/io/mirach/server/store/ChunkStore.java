@@ -24,6 +24,7 @@ import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.format.LoggedBlock;
+import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.format.WriteWindow;
 import io.mirach.server.store.garbage.DeletedBlocks;
 import io.mirach.server.store.garbage.GarbageCollection;
@@ -338,9 +339,12 @@ public final class ChunkStore implements AutoCloseable {
         return records.extents(layer, from, max);
     }
 
-    /** See {@link RecordReader#warm}. */
+    /** Brings the records that a write of this block looks at into RocksDB's cache. */
     public void warm(LayerId layer, long block, int blocksPerExtent) {
-        records.warm(layer, block, blocksPerExtent);
+        records.warm(ChunkKeys.extent(layer.value(), block / blocksPerExtent));
+        if (stripes.remembered(layer.value(), LoggedStripe.number(block)) == null) {
+            records.warm(ChunkKeys.loggedStripe(layer.value(), LoggedStripe.number(block)));
+        }
     }
 
     public Optional<WriteWindow> window(VolumeId volume, Epoch epoch, Slot slot) {

@@ -34,18 +34,30 @@ class RecordPrefetchTest {
     }
 
     @Test
-    void recordsAreFetchedForAsLongAsTheyComeFromTheDisk() {
-        prefetch.timed(nanos::incrementAndGet);
-        append(1);
-        assertThat(fetched).isEmpty();
+    void whileRecordsAreCachedOnlyProbesAreFetched() {
+        readNanos = RecordPrefetch.PAGE_CACHE_NANOS - 1;
+        append(3 * RecordPrefetch.ENTRIES_PER_PROBE);
+        assertThat(fetched).containsExactly(3L, 3L, 3L);
+    }
 
-        readNanos = RecordPrefetch.SLOW_NANOS;
-        prefetch.timed(() -> nanos.addAndGet(readNanos));
-        append(10);
-        assertThat(fetched).hasSize(20).startsWith(3L, 40L);
+    @Test
+    void recordsAreFetchedForAsLongAsTheyComeFromTheDisk() {
+        fetchedWhileReadsTake(RecordPrefetch.DISK_NANOS, RecordPrefetch.FETCHES_PER_DISK_READ);
+    }
+
+    @Test
+    void recordsAreFetchedForAsLongAsTheyComeFromThePageCache() {
+        fetchedWhileReadsTake(
+                RecordPrefetch.PAGE_CACHE_NANOS, RecordPrefetch.FETCHES_PER_PAGE_CACHE_READ);
+    }
+
+    private void fetchedWhileReadsTake(long slowNanos, int fetchesPerRead) {
+        readNanos = slowNanos;
+        append(RecordPrefetch.ENTRIES_PER_PROBE + 10);
+        assertThat(fetched).hasSize(21).startsWith(3L, 3L, 40L);
 
         readNanos = 1;
-        append(10 * RecordPrefetch.FETCHES_PER_SLOW_READ);
+        append(10 * fetchesPerRead);
         fetched.clear();
         append(1);
         assertThat(fetched).isEmpty();

@@ -8,7 +8,6 @@ import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.format.LayerRecord;
-import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.format.WriteWindow;
@@ -145,16 +144,9 @@ public final class RecordReader {
                 });
     }
 
-    /** Brings the records that a write of this block looks at into RocksDB's cache. */
-    public void warm(LayerId layer, long block, int blocksPerExtent) {
-        family.call(
-                "get",
-                (db, handle) -> {
-                    db.get(handle, ChunkKeys.extent(layer.value(), block / blocksPerExtent));
-                    return db.get(
-                            handle,
-                            ChunkKeys.loggedStripe(layer.value(), LoggedStripe.number(block)));
-                });
+    /** Brings a record into RocksDB's cache. */
+    public void warm(byte[] recordKey) {
+        family.call("get", (db, handle) -> db.get(handle, recordKey));
     }
 
     private byte[] get(byte[] recordKey) {
