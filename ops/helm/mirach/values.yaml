@@ -62,7 +62,8 @@ storage:
   priorityClassName: system-cluster-critical
   nodeSelector: {}
   tolerations: []
-  # See docs/memory.md. Without a memory limit, the read cache takes up to 4 GiB more.
+  # See docs/memory.md. Without a memory limit, the read cache takes up to 4 GiB more,
+  # and the index up to 200 MiB per TiB of disk. With a limit, both fit themselves into it.
   resources:
     requests: {cpu: 500m, memory: 2Gi}
   javaOptions: ""

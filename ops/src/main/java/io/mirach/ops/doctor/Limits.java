@@ -3,6 +3,7 @@ package io.mirach.ops.doctor;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.mirach.cli.ByteSize;
 import io.mirach.ops.doctor.Finding.Check;
+import io.mirach.server.store.StoreMemory;
 import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.List;
@@ -81,10 +82,14 @@ record Limits(String service, Limit memory, Limit descriptors) {
                                                 + "', and restart the service"));
     }
 
-    /** The default read cache shrinks with the memory, so only a configured one counts. */
+    /**
+     * The default read cache, and what grows with the disks, shrink with the memory. So only a
+     * configured read cache counts.
+     */
     List<Finding> checkNode(int dataDirs, long configuredCacheBytes) {
         return List.of(
-                checkMemory((1024 + 320L * dataDirs) * MIB + configuredCacheBytes, 256 * MIB),
+                checkMemory(
+                        StoreMemory.leastNodeBytes(dataDirs) + configuredCacheBytes, 256 * MIB),
                 checkDescriptors());
     }
 

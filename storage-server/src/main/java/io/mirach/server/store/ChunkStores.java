@@ -86,7 +86,7 @@ public final class ChunkStores implements AutoCloseable {
         this.unreadable = new UnreadableFamilies(dir);
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
         List<String> names = FamilyNames.in(dir);
-        this.options = new StoreOptions(memory, rate);
+        this.options = new StoreOptions(memory, rate, freeSpace.totalBytes());
         for (String name : names) {
             descriptors.add(descriptor(name));
         }
@@ -110,10 +110,7 @@ public final class ChunkStores implements AutoCloseable {
             closeDatabase();
             throw e;
         }
-        int rocksFiles = options.database().maxOpenFiles();
-        this.segments =
-                new SegmentFiles(
-                        dir.resolve(SEGMENTS), () -> memory.segmentFilesBeside(rocksFiles));
+        this.segments = new SegmentFiles(dir.resolve(SEGMENTS), options::segmentFiles);
         this.reclaimer = new SpaceReclaimer(dir);
         this.cleaner =
                 new DiskCleaner(reclaimer, freeSpace, memory.config().reclaimBytesPerSecond());

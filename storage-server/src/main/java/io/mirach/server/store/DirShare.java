@@ -20,16 +20,22 @@ final class DirShare implements AutoCloseable {
     // Static, as RocksDB's pools are. A dir that hangs is not closed, so its threads are replaced.
     private static final AtomicInteger OPEN = new AtomicInteger();
 
+    private final DirSize size;
     private final Cache blockCache;
     private final WriteBuffers writeBuffers;
 
-    DirShare(long blockCacheBytes, long writeBufferBytes) {
-        this.blockCache = new LRUCache(blockCacheBytes, -1, false, 0.5);
-        this.writeBuffers = new WriteBuffers(writeBufferBytes);
+    DirShare(DirSize size) {
+        this.size = size;
+        this.blockCache = new LRUCache(size.blockCacheBytes(), -1, false, 0.5);
+        this.writeBuffers = new WriteBuffers(size.writeBufferBytes());
         int dirs = OPEN.incrementAndGet();
         Env.getDefault()
                 .incBackgroundThreadsIfNeeded(dirs, Priority.HIGH)
                 .incBackgroundThreadsIfNeeded(dirs * COMPACTIONS, Priority.LOW);
+    }
+
+    DirSize size() {
+        return size;
     }
 
     Cache blockCache() {

@@ -4,16 +4,18 @@ import io.mirach.server.store.cache.ReadCache;
 import java.time.Duration;
 
 /**
- * Settings of the stores of one process. Defaults stand in {@link #defaults}.
+ * Settings of the stores of one process. Defaults stand in {@link #defaults}. The first three may
+ * be {@link #AUTOMATIC}.
  *
  * @param blockCacheBytes cache of keys, indexes and filters, divided among the data dirs
  * @param readCacheBytes cache of blocks that were read, over all data dirs; 0 for none
  * @param writeBufferBytes unflushed data, divided among the data dirs; beyond its part a dir
  *     flushes
- * @param groupWriteBufferBytes unflushed data of one column family before it is flushed
+ * @param groupWriteBufferBytes unflushed data of one column family before it is flushed; more if
+ *     the write buffers grow with the disk
  * @param blobFileBytes a file of blocks is closed at this size
  * @param backgroundJobs threads per data dir that flush and compact
- * @param maxOpenFiles files that one data dir's RocksDB keeps open at most
+ * @param maxOpenFiles files that one data dir's RocksDB keeps open at most; more on a large disk
  * @param reclaimBytesPerSecond how fast a data dir moves blocks to give the space of deleted ones
  *     back, unless room is scarce
  * @param defragmentAfter how long a scattered extent must be unchanged before an idle disk rewrites
@@ -32,19 +34,22 @@ public record StoreConfig(
         long reclaimBytesPerSecond,
         Duration defragmentAfter,
         boolean flushOnClose) {
+    /** {@link StoreMemory} chooses the size, by the disks and the memory. */
+    public static final long AUTOMATIC = -1;
+
     private static final long MIB = 1 << 20;
 
     public StoreConfig {
-        if (blockCacheBytes < MIB) {
+        if (blockCacheBytes != AUTOMATIC && blockCacheBytes < MIB) {
             throw new IllegalArgumentException("limits.block-cache: at least 1MiB");
         }
-        if (readCacheBytes < 0 || readCacheBytes > ReadCache.machineBytes()) {
+        if (readCacheBytes < AUTOMATIC || readCacheBytes > ReadCache.machineBytes()) {
             throw new IllegalArgumentException(
                     "limits.read-cache: at most the "
                             + ReadCache.machineBytes() / MIB
                             + "MiB that this machine has");
         }
-        if (writeBufferBytes < MIB) {
+        if (writeBufferBytes != AUTOMATIC && writeBufferBytes < MIB) {
             throw new IllegalArgumentException("limits.write-buffers: at least 1MiB");
         }
         if (groupWriteBufferBytes < MIB / 16) {
@@ -65,17 +70,12 @@ public record StoreConfig(
         }
     }
 
-    /** What a node with one data dir runs with. */
-    public static StoreConfig defaults() {
-        return defaults(1);
-    }
-
     /** What a node runs with. */
-    public static StoreConfig defaults(int dirs) {
+    public static StoreConfig defaults() {
         return new StoreConfig(
-                32 * MIB * Math.max(1, dirs),
-                ReadCache.defaultBytes(),
-                64 * MIB * Math.max(2, dirs),
+                AUTOMATIC,
+                AUTOMATIC,
+                AUTOMATIC,
                 64 * MIB,
                 128 * MIB,
                 DirShare.JOBS,

@@ -32,9 +32,9 @@ final class StoreOptions implements AutoCloseable {
     private final ColumnFamilyOptions chunks;
     private final ColumnFamilyOptions meta;
 
-    StoreOptions(StoreMemory memory, BackgroundRate rate) {
+    StoreOptions(StoreMemory memory, BackgroundRate rate, long diskBytes) {
         this.memory = memory;
-        this.share = memory.takeShare();
+        this.share = memory.takeShare(diskBytes);
         this.database = kept(databaseOptions(rate));
         this.chunks =
                 kept(familyOptions())
@@ -53,6 +53,11 @@ final class StoreOptions implements AutoCloseable {
 
     WriteBuffers writeBuffers() {
         return share.writeBuffers();
+    }
+
+    /** How many segments may be open now. */
+    long segmentFiles() {
+        return memory.segmentFiles(share.size());
     }
 
     DBOptions database() {
@@ -85,7 +90,8 @@ final class StoreOptions implements AutoCloseable {
                 .setMaxBackgroundJobs(config.backgroundJobs())
                 // Each column family has one writer: the thread that applies its log.
                 .setAllowConcurrentMemtableWrite(false)
-                .setMaxOpenFiles(memory.rocksFilesPerDir())
+                // With a limit, tables are opened at their first use, and not all at the start.
+                .setMaxOpenFiles(Math.toIntExact(share.size().rocksFiles()))
                 // BackgroundFailures decides what a failed job means. All checksums are verified.
                 .setParanoidChecks(false)
                 // ChunkStores flushes before, while failures are still watched.
@@ -131,16 +137,15 @@ final class StoreOptions implements AutoCloseable {
                 "fixed:" + ChunkKeys.RECORD_PREFIX_BYTES);
         return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(hints)
                 .setTableFormatConfig(table)
-                .setWriteBufferSize(memory.config().groupWriteBufferBytes())
+                .setWriteBufferSize(share.size().familyBufferBytes())
                 .setMaxWriteBufferNumber(3)
                 // The first read after each sorts them all anew, and a flush has them in memory.
                 .setMemtableMaxRangeDeletions(MAX_RANGE_DELETIONS)
                 // A flushed file holds keys only and is small: few merges of many files cost less.
                 .setLevel0FileNumCompactionTrigger(8)
                 .setCompressionType(CompressionType.NO_COMPRESSION)
-                // Files of keys are small: 8 MiB stand for about 800 MiB of blocks.
-                .setTargetFileSizeBase(8 << 20)
-                .setMaxBytesForLevelBase(32 << 20)
+                .setTargetFileSizeBase(share.size().tableBytes())
+                .setMaxBytesForLevelBase(share.size().baseLevelBytes())
                 .setLevelCompactionDynamicLevelBytes(true);
     }
 

@@ -86,7 +86,7 @@ class StoreMemoryTest {
     @Test
     void eachDirHasItsOwnMemoryAndThreads() {
         try (StoreMemory memory = new StoreMemory(StoreConfigs.unflushed(), 4)) {
-            List<DirShare> shares = Stream.generate(memory::takeShare).limit(5).toList();
+            List<DirShare> shares = Stream.generate(() -> memory.takeShare(0)).limit(5).toList();
             assertThat(memory.writeBufferBytesPerDir()).isEqualTo(4 * MIB);
             assertThat(shares).extracting(DirShare::writeBuffers).doesNotHaveDuplicates();
             assertThat(Env.getDefault().getBackgroundThreads(Priority.HIGH))
@@ -95,17 +95,19 @@ class StoreMemoryTest {
                     .isGreaterThanOrEqualTo(10);
             shares.forEach(memory::giveBack);
         }
-        assertThat(StoreConfig.defaults(12).blockCacheBytes()).isEqualTo(384 * MIB);
-        assertThat(StoreConfig.defaults(12).writeBufferBytes()).isEqualTo(768 * MIB);
     }
 
     @Test
     void theDirsShareHalfOfTheDescriptorsAlsoWithOneThatComesLater() {
-        try (StoreMemory memory = new StoreMemory(StoreConfigs.unflushed(), 3, 1200)) {
-            assertThat(memory.rocksFilesPerDir()).isEqualTo(100);
-            assertThat(memory.segmentFilesBeside(100)).isEqualTo(100);
-            List<DirShare> shares = Stream.generate(memory::takeShare).limit(4).toList();
-            assertThat(memory.segmentFilesBeside(100)).isEqualTo(50);
+        ProcessLimits limits = new ProcessLimits(4096 * MIB, 256 * MIB, 256 * MIB, 0, 1200);
+        try (StoreMemory memory = new StoreMemory(StoreConfigs.unflushed(), 3, limits)) {
+            List<DirShare> shares = Stream.generate(() -> memory.takeShare(0)).limit(3).toList();
+            DirSize size = shares.get(0).size();
+            assertThat(size.rocksFiles()).isEqualTo(100);
+            assertThat(memory.segmentFiles(size)).isEqualTo(100);
+            DirShare later = memory.takeShare(0);
+            assertThat(memory.segmentFiles(size)).isEqualTo(50);
+            memory.giveBack(later);
             shares.forEach(memory::giveBack);
         }
     }

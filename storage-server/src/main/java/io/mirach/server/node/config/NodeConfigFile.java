@@ -48,9 +48,9 @@ import org.jspecify.annotations.Nullable;
  *                                    #   The same on all nodes
  * endpoints: [10.0.0.2:7480]         # HTTP addresses of nodes, for when all have new addresses
  * limits:                            # all with defaults
- *   block-cache: 32MiB               # keys and indexes
+ *   block-cache: 32MiB               # keys and indexes; without it by the disks' size
  *   read-cache: 1GiB                 # blocks that were read; without it by the machine's memory
- *   write-buffers: 128MiB            # blocks not yet in a file
+ *   write-buffers: 128MiB            # blocks not yet in a file; the same
  *   raft-queue: 32MiB                # per placement group: writes that wait for the log
  *   raft-log: 256MiB                 # per placement group: log kept for replicas that lag; without
  *                                    #   it up to 256MiB, and 5 % of the disk over all groups
@@ -141,7 +141,7 @@ public final class NodeConfigFile {
                 Optional.ofNullable(content.zone()).orElse(""),
                 Optional.ofNullable(content.rack()).orElse(""),
                 labels,
-                storeOf(limits, content.dataDirs().size()),
+                storeOf(limits),
                 chunksOf(limits, content.dataDirs().size()),
                 replicationOf(content, limits),
                 new LoopConfig(
@@ -208,8 +208,8 @@ public final class NodeConfigFile {
         }
     }
 
-    private static StoreConfig storeOf(Limits limits, int dataDirs) {
-        StoreConfig defaults = StoreConfig.defaults(dataDirs);
+    private static StoreConfig storeOf(Limits limits) {
+        StoreConfig defaults = StoreConfig.defaults();
         return new StoreConfig(
                 size("limits.block-cache", limits.blockCache(), defaults.blockCacheBytes()),
                 size("limits.read-cache", limits.readCache(), defaults.readCacheBytes()),

@@ -31,8 +31,9 @@ final class CacheShard {
     /** What one block takes. */
     static final int CELL_BYTES = Integer.BYTES + HEADER_BYTES + Block.BYTES;
 
-    private final int cells;
-    // All below under this. Null before the first block, and once it is closed.
+    // All below under this.
+    private int cells;
+    // Null before the first block, and once it is closed.
     private ByteBuffer memory;
     private int touchedCells;
     private int hand;
@@ -165,8 +166,20 @@ final class CacheShard {
         return (long) touchedCells * CELL_BYTES;
     }
 
+    /** Forgets all blocks. */
+    synchronized void resize(int newCells) {
+        free();
+        cells = newCells;
+        touchedCells = 0;
+        hand = 0;
+    }
+
     synchronized void close() {
         closed = true;
+        free();
+    }
+
+    private void free() {
         if (memory != null) {
             NativeMemory.free(memory);
             memory = null;

@@ -10,14 +10,19 @@ public final class ReadCache implements AutoCloseable {
     private static final long GIB = 1L << 30;
     // Each has a lock of its own, and at most 1 GiB.
     private static final int MIN_SHARDS = 64;
+    private static final int MEMORY_PART = 16;
 
     private final CacheShard[] shards;
     private final AtomicLong owners = new AtomicLong();
+    private final long fullBytes;
+    private long capacityBytes; // Under this.
 
     /**
      * @param bytes at most; 0 caches nothing
      */
     public ReadCache(long bytes) {
+        fullBytes = bytes;
+        capacityBytes = bytes;
         long cells = bytes / CacheShard.CELL_BYTES;
         shards = new CacheShard[(int) Math.min(cells, Math.max(MIN_SHARDS, bytes / GIB + 1))];
         Arrays.setAll(shards, i -> new CacheShard((int) (cells / shards.length)));
@@ -35,7 +40,25 @@ public final class ReadCache implements AutoCloseable {
     }
 
     static long defaultBytes(long machineBytes) {
-        return machineBytes < 6 * GIB ? 0 : Math.min(4 * GIB, machineBytes / 16);
+        return machineBytes < 6 * GIB ? 0 : Math.min(4 * GIB, machineBytes / MEMORY_PART);
+    }
+
+    /**
+     * Shrinks a cache of the default size, so that it shares its part of the memory with the caches
+     * of the index. It keeps a quarter, and never grows again. To shrink empties it.
+     */
+    public synchronized void yieldTo(long indexBytes, long machineBytes) {
+        long bytes = Math.max(fullBytes / 4, machineBytes / MEMORY_PART - indexBytes);
+        if (indexBytes > 0 && bytes < capacityBytes) {
+            capacityBytes = bytes;
+            for (CacheShard shard : shards) {
+                shard.resize((int) Math.max(1, bytes / CacheShard.CELL_BYTES / shards.length));
+            }
+        }
+    }
+
+    public synchronized long capacityBytes() {
+        return capacityBytes;
     }
 
     boolean isOn() {

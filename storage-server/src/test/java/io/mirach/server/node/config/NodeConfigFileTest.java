@@ -10,6 +10,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.node.dir.NewDirs;
 import io.mirach.server.node.dir.NodeIdentity;
+import io.mirach.server.store.StoreConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ class NodeConfigFileTest {
         assertThat(config.dataDirs()).containsExactly(Path.of("/data/one"), Path.of("/data/two"));
         assertThat(config.raftAddressOf(1)).isEqualTo("127.0.0.1:7483");
         assertThat(config.zone()).isEmpty();
-        assertThat(config.store().writeBufferBytes()).isEqualTo(128 << 20);
+        assertThat(config.store().writeBufferBytes()).isEqualTo(StoreConfig.AUTOMATIC);
     }
 
     @Test

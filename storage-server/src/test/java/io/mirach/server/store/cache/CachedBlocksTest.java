@@ -145,6 +145,22 @@ class CachedBlocksTest {
     }
 
     @Test
+    void aFullCacheThatYieldsStaysWithinItsNewSize() {
+        long full = cache.capacityBytes();
+        for (int block = 0; block < 10_000; block++) {
+            offer(1, block, 1);
+        }
+        cache.yieldTo(full / 2, 16 * full);
+        assertThat(get(1, 9_999, 1)).isEqualTo(MISS);
+
+        for (int block = 0; block < 10_000; block++) {
+            offer(1, block, 2);
+            assertThat(get(1, block, 2)).isEqualTo(2);
+        }
+        assertThat(cache.usedBytes()).isBetween(full / 4, full / 2);
+    }
+
+    @Test
     void defaultSizeFollowsTheMachine() {
         assertThat(ReadCache.defaultBytes(4L << 30)).isZero();
         assertThat(ReadCache.defaultBytes(16L << 30)).isEqualTo(1L << 30);
