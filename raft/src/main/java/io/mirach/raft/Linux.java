@@ -4,6 +4,7 @@ import com.sun.jna.Native;
 import com.sun.jna.Platform;
 import com.sun.jna.Pointer;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ public final class Linux {
     private static final long IO_SETUP = IS_ARM ? 0 : 206;
     private static final long IO_GETEVENTS = IS_ARM ? 4 : 208;
     private static final long IO_SUBMIT = IS_ARM ? 2 : 209;
+    private static final AtomicBoolean TOLD_OF_IO_SETUP = new AtomicBoolean();
 
     /** If not, nothing here may be called. */
     public static final boolean IS_LOADED = load();
@@ -129,10 +131,16 @@ public final class Linux {
         return (int) orError(eventfd(0, O_CLOEXEC));
     }
 
-    /** Returns the context. */
+    /** Returns the context. The first failure is logged: readers try again with each read. */
     public static long ioSetup(int requests) {
         long[] context = new long[1];
         long result = orError(syscall(IO_SETUP, requests, context));
+        if (result < 0 && !TOLD_OF_IO_SETUP.getAndSet(true)) {
+            LOG.warn(
+                    "Linux refuses asynchronous I/O (io_setup: {}), so reads and log writes may be"
+                            + " slower. Raise fs.aio-max-nr if it is used up, and restart the node",
+                    errorText((int) -result));
+        }
         return result < 0 ? result : context[0];
     }
 

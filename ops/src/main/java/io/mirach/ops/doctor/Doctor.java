@@ -4,6 +4,7 @@ import io.mirach.client.transport.NodeAddress;
 import io.mirach.ops.doctor.Finding.Check;
 import io.mirach.protocol.HttpEndpoint;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -21,10 +22,14 @@ public final class Doctor {
      * @param contacts nodes of the cluster that it will join; one of them must answer
      */
     public static Report beforeNode(List<NodeAddress> listen, List<HttpEndpoint> contacts) {
+        int dirs = Math.max(1, listen.size() - 2);
+        boolean runs = OwnPorts.nodeRuns(listen.get(0));
+        List<Finding> limits =
+                new ArrayList<>(Limits.of("mirach-node", Programs::systemd).checkNode(dirs, 0));
+        limits.addAll(AsyncIo.ofDefaults(dirs).check(AsyncIo.SETTINGS, runs));
         return before(
-                Limits.of("mirach-node", Programs::systemd)
-                        .checkNode(Math.max(1, listen.size() - 2), 0),
-                OwnPorts.check(listen, OwnPorts.nodeRuns(listen.get(0))),
+                limits,
+                OwnPorts.check(listen, runs),
                 Peer.ofContacts(contacts, true));
     }
 

@@ -167,6 +167,8 @@ final class DoctorCommand implements Callable<Integer> {
             findings.addAll(
                     Limits.of("mirach-node", Programs::systemd)
                             .checkNode(Math.max(1, disks.size()), 0));
+            findings.addAll(
+                    AsyncIo.ofDefaults(Math.max(1, disks.size())).check(AsyncIo.SETTINGS, false));
             if (disks.isEmpty() && peers.isEmpty()) {
                 findings.add(
                         Check.CONFIGURATION.warn(

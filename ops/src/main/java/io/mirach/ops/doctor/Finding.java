@@ -29,7 +29,8 @@ public record Finding(
         LISTEN,
         PORTS,
         MTU,
-        CLOCK;
+        CLOCK,
+        ASYNC_IO;
 
         Finding ok(Object subject, String detail) {
             return new Finding(this, Severity.OK, subject.toString(), detail, "");

@@ -92,10 +92,15 @@ sealed interface Service {
                             Limits.of("mirach-" + name(), Programs::systemd)
                                     .checkNode(
                                             dirs,
-                                            cacheBytes == StoreConfig.defaults().readCacheBytes()
-                                                    ? 0
-                                                    : cacheBytes));
-            findings.addAll(OwnPorts.check(listen, OwnPorts.nodeRuns(config.httpAddress())));
+                                            cacheBytes == StoreConfig.AUTOMATIC ? 0 : cacheBytes));
+            boolean runs = OwnPorts.nodeRuns(config.httpAddress());
+            findings.addAll(
+                    new AsyncIo(
+                                    config.eventLoops().threads(),
+                                    dirs,
+                                    config.chunks().readerThreads())
+                            .check(AsyncIo.SETTINGS, runs));
+            findings.addAll(OwnPorts.check(listen, runs));
             findings.addAll(DiskChecks.check(config.dataDirs()));
             return findings;
         }

@@ -77,6 +77,28 @@ class DoctorTest {
     }
 
     @Test
+    void aNodeNeedsRoomBelowTheHostsLimitOfAsynchronousIo() throws IOException {
+        AsyncIo node = new AsyncIo(16, 12, 8);
+        assertThat(node.check(folder, false)).isEmpty();
+        assertThat(node.check(AsyncIo.SETTINGS, false).get(0).detail())
+                .contains(Files.readAllLines(AsyncIo.SETTINGS.resolve("aio-max-nr")).get(0));
+
+        Files.writeString(folder.resolve("aio-max-nr"), "65536\n");
+        assertThat(asyncIo(node, 40_000, false).severity()).isEqualTo(Severity.OK);
+        assertThat(asyncIo(node, 50_000, true).severity()).isEqualTo(Severity.OK);
+        assertThat(asyncIo(node, 65_000, true).severity()).isEqualTo(Severity.WARN);
+        Finding crowded = asyncIo(node, 50_000, false);
+        assertThat(crowded.severity()).isEqualTo(Severity.WARN);
+        assertThat(crowded.detail()).endsWith("needs up to 24064");
+        assertThat(crowded.remedy()).contains("fs.aio-max-nr = 1048576");
+    }
+
+    private Finding asyncIo(AsyncIo node, long used, boolean runs) throws IOException {
+        Files.writeString(folder.resolve("aio-nr"), used + "\n");
+        return node.check(folder, runs).get(0);
+    }
+
+    @Test
     void aSmallOrSlowTrialMachineGetsOnlyWarnings() {
         assertThat(
                         List.of(

@@ -30,7 +30,7 @@ public final class NodeCapacity {
     }
 
     /** The other half of the cores is for Raft and the stores. Each loop pools buffers. */
-    static int eventLoops(int cores, int dataDirs) {
+    public static int eventLoops(int cores, int dataDirs) {
         int most = Math.min(MAX_LOOPS, LOOPS_PER_DIR * dataDirs);
         return Math.max(NodeConfig.DEFAULT_EVENT_LOOPS, Math.min(cores / 2, most));
     }
