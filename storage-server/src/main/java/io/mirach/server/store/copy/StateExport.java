@@ -1,6 +1,5 @@
 package io.mirach.server.store.copy;
 
-import io.mirach.model.LayerId;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
@@ -13,7 +12,6 @@ import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.rocks.GroupPosition;
 import io.mirach.server.store.rocks.RecordScan;
 import io.mirach.server.store.segment.KeptSegments;
-import io.mirach.server.store.segment.LoggedStripes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -40,8 +38,8 @@ public final class StateExport implements AutoCloseable {
     private final Snapshot snapshot;
     private final LogPosition position;
     private final BlockSizes sizes;
-    // Under this, as every use of the snapshot: RocksDB frees it at once.
-    private boolean closed;
+    // Set under this, as is every use of the snapshot: RocksDB frees it at once.
+    private volatile boolean closed;
 
     public StateExport(ColumnFamily family, KeptSegments segments) {
         this.family = family;
@@ -64,6 +62,11 @@ public final class StateExport implements AutoCloseable {
     /** The newest entry whose effects are in it. */
     public LogPosition position() {
         return position;
+    }
+
+    /** Whether it still holds the state. Never blocks. */
+    public boolean isOpen() {
+        return !closed;
     }
 
     /** Blocks and markers in the extents that changed after the entry {@code since}. */
@@ -133,9 +136,10 @@ public final class StateExport implements AutoCloseable {
                             (db, handle, options) -> {
                                 try (PageReader reader =
                                         new PageReader(
-                                                db, handle, options, since, entries, maxBytes,
-                                                damaged)) {
-                                    return reader.readFrom(from, until);
+                                                db, handle, options, since, entries, maxBytes)) {
+                                    byte[] rest = reader.readFrom(from, until);
+                                    reader.page.finish().forEach(damaged);
+                                    return rest;
                                 }
                             });
             return new StatePage(next, entries);
@@ -188,7 +192,7 @@ public final class StateExport implements AutoCloseable {
         private final long since;
         private final ByteBuf entries;
         private final int maxBytes;
-        private final Consumer<DamagedBlockException> damaged;
+        private final PageBlocks page;
         private final RocksIterator records;
 
         PageReader(
@@ -197,15 +201,14 @@ public final class StateExport implements AutoCloseable {
                 ReadOptions options,
                 long since,
                 ByteBuf entries,
-                int maxBytes,
-                Consumer<DamagedBlockException> damaged) {
+                int maxBytes) {
             this.db = db;
             this.handle = handle;
             this.options = options;
             this.since = since;
             this.entries = entries;
             this.maxBytes = maxBytes;
-            this.damaged = damaged;
+            this.page = new PageBlocks(segments, entries);
             this.records = db.newIterator(handle, options);
         }
 
@@ -230,7 +233,7 @@ public final class StateExport implements AutoCloseable {
                 if (isExtent && extent(records).lastChangedIndex() <= since) {
                     continue;
                 }
-                if (!fits(key, value)) {
+                if (!fits(StatePage.size(key, value))) {
                     return key;
                 }
                 StatePage.put(entries, key, value);
@@ -249,8 +252,8 @@ public final class StateExport implements AutoCloseable {
             return records.isValid() && ChunkKeys.isReplicatedRecord(records.key());
         }
 
-        private boolean fits(byte[] key, byte[] value) {
-            return entries.readableBytes() + StatePage.size(key, value) <= maxBytes;
+        private boolean fits(int entryBytes) {
+            return entries.readableBytes() + entryBytes <= maxBytes;
         }
 
         /** Goes on in the middle of an extent, and leaves the records at the one behind it. */
@@ -270,30 +273,18 @@ public final class StateExport implements AutoCloseable {
             int blocksPerExtent = sizes.blocksPerExtent(layer);
             long first = fields.getLong() * blocksPerExtent;
             ExtentRecord extent = extent(records);
+            long lastStripe = LoggedStripe.number(first + blocksPerExtent - 1);
             try (Slice end = new Slice(ChunkKeys.block(layer, first + blocksPerExtent));
-                    ReadOptions bounded =
-                            new ReadOptions(options)
-                                    .setSnapshot(snapshot)
-                                    .setIterateUpperBound(end);
-                    RocksIterator values = db.newIterator(handle, bounded)) {
-                BlockRun run = new BlockRun(layer, first, values);
+                    ReadOptions bounded = until(end);
+                    RocksIterator values = db.newIterator(handle, bounded);
+                    Slice endOfStripes = new Slice(ChunkKeys.loggedStripe(layer, lastStripe + 1));
+                    ReadOptions ofStripes = until(endOfStripes);
+                    RocksIterator stripes = db.newIterator(handle, ofStripes)) {
+                BlockRun run = new BlockRun(layer, first, values, stripes);
                 run.seek(from);
                 for (int bit = next(extent, from); bit < blocksPerExtent; ) {
-                    byte[] value = run.value(bit);
-                    byte[] key = ChunkKeys.block(layer, first + bit);
-                    if (!fits(key, value)) {
-                        return key;
-                    }
-                    if (isAsRecorded(extent, bit, value)) {
-                        StatePage.put(entries, key, value);
-                    } else {
-                        damaged.accept(
-                                new DamagedBlockException(
-                                        new LayerId(layer),
-                                        first + bit,
-                                        value.length > 0
-                                                ? "is not intact"
-                                                : "is not there, or not readable"));
+                    if (!run.add(extent, bit)) {
+                        return ChunkKeys.block(layer, first + bit);
                     }
                     bit = next(extent, bit + 1);
                 }
@@ -302,8 +293,8 @@ public final class StateExport implements AutoCloseable {
             return new byte[0];
         }
 
-        private boolean isAsRecorded(ExtentRecord extent, int bit, byte[] value) {
-            return BlockValue.isAsRecorded(extent.isPresent(bit), extent.isZero(bit), value);
+        private ReadOptions until(Slice end) {
+            return new ReadOptions(options).setSnapshot(snapshot).setIterateUpperBound(end);
         }
 
         private int next(ExtentRecord extent, int from) {
@@ -315,20 +306,23 @@ public final class StateExport implements AutoCloseable {
             private final long layer;
             private final long first;
             private final RocksIterator values;
+            private final RocksIterator stripes;
             private boolean unreadable;
             // The one of the last block that was asked for.
             private LoggedStripe stripe;
             private long stripeNumber = -1;
 
-            BlockRun(long layer, long first, RocksIterator values) {
+            BlockRun(long layer, long first, RocksIterator values, RocksIterator stripes) {
                 this.layer = layer;
                 this.first = first;
                 this.values = values;
+                this.stripes = stripes;
             }
 
             void seek(int bit) throws RocksDBException {
                 values.seek(ChunkKeys.block(layer, first + bit));
                 check();
+                stripes.seek(ChunkKeys.loggedStripe(layer, LoggedStripe.number(first + bit)));
             }
 
             /** An iterator stops at a value that it cannot read; what comes behind may be whole. */
@@ -343,26 +337,57 @@ public final class StateExport implements AutoCloseable {
                 }
             }
 
-            /** Empty if there is none, or none that can be read. */
-            byte[] value(int bit) throws RocksDBException {
-                try {
-                    return segments.value(ownValue(bit), place(first + bit));
-                } catch (NoSuchFileException e) {
-                    return new byte[0];
+            /** Returns false if the page is full. */
+            boolean add(ExtentRecord extent, int bit) throws RocksDBException {
+                byte[] key = ChunkKeys.block(layer, first + bit);
+                byte[] value = ownValue(key);
+                LoggedBlock place = place(first + bit);
+                if (place != null && value.length == 0 && extent.isPresent(bit)) {
+                    if (!fits(PageBlocks.ENTRY_BYTES)) {
+                        return false;
+                    }
+                    page.add(layer, first + bit, place);
+                    return true;
                 }
+                try {
+                    value = segments.value(value, place);
+                } catch (NoSuchFileException e) {
+                    value = new byte[0];
+                }
+                if (!fits(StatePage.size(key, value))) {
+                    return false;
+                }
+                if (BlockValue.isAsRecorded(extent.isPresent(bit), extent.isZero(bit), value)) {
+                    StatePage.put(entries, key, value);
+                } else {
+                    page.leftOut(layer, first + bit, PageBlocks.fault(value));
+                }
+                return true;
             }
 
             private LoggedBlock place(long block) throws RocksDBException {
                 long number = LoggedStripe.number(block);
                 if (number != stripeNumber) {
-                    stripe = LoggedStripes.read(db, handle, options, layer, number);
+                    stripe = stripe(number);
                     stripeNumber = number;
                 }
                 return stripe.place(block);
             }
 
-            private byte[] ownValue(int bit) throws RocksDBException {
-                byte[] key = ChunkKeys.block(layer, first + bit);
+            /** A get for each stripe would read the same uncached parts of the tables again. */
+            private LoggedStripe stripe(long number) throws RocksDBException {
+                byte[] key = ChunkKeys.loggedStripe(layer, number);
+                while (stripes.isValid() && ChunkKeys.compare(stripes.key(), key) < 0) {
+                    stripes.next();
+                }
+                stripes.status();
+                return stripes.isValid() && ChunkKeys.compare(stripes.key(), key) == 0
+                        ? LoggedStripe.decode(number, stripes.value())
+                        : new LoggedStripe(number);
+            }
+
+            /** Empty if there is none, or none that can be read. */
+            private byte[] ownValue(byte[] key) throws RocksDBException {
                 passUntil(key);
                 if (unreadable) {
                     return get(key);
@@ -384,11 +409,10 @@ public final class StateExport implements AutoCloseable {
                 while (!unreadable
                         && values.isValid()
                         && ChunkKeys.compare(values.key(), key) < 0) {
-                    damaged.accept(
-                            new DamagedBlockException(
-                                    new LayerId(layer),
-                                    ChunkKeys.blockOf(values.key()),
-                                    "is stored, but not in its extent's record"));
+                    page.leftOut(
+                            layer,
+                            ChunkKeys.blockOf(values.key()),
+                            "is stored, but not in its extent's record");
                     values.next();
                     check();
                 }
