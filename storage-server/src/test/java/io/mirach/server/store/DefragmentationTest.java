@@ -184,6 +184,34 @@ class DefragmentationTest {
     }
 
     @Test
+    void amongManyLayersOnlyThoseThatMayShareAreAsked() {
+        try (SegmentWrites segment = new SegmentWrites(store)) {
+            entry(
+                    batch ->
+                            IntStream.range(100, 1100)
+                                    .forEach(id -> segment.put(batch, new LayerId(id), 0, 1)));
+        }
+        assertThat(defragment()).isZero();
+        write(shuffled(2 * EXTENT));
+        Work work = step().join();
+        assertThat(work.movedBytes()).isEqualTo(2L * EXTENT * Block.BYTES);
+        assertThat(work.scannedBytes()).isLessThan(2 * MIB);
+
+        // Each must find the other, though both lie behind the many.
+        state = new State(new LayerId(2000), new int[3 * EXTENT]);
+        write(shuffled(2 * EXTENT));
+        entry(
+                batch -> {
+                    for (int block = 104; block < 104 + 512; block++) {
+                        batch.share(state.layer, new LayerId(3000), block, false);
+                    }
+                });
+        restart();
+        assertThat(defragment()).isEqualTo(2 * EXTENT - 512);
+        assertIntact();
+    }
+
+    @Test
     void itWaitsForLevel4ForExportsAndForSpace() {
         journalBytes = 0;
         write(shuffled(EXTENT));

@@ -103,8 +103,11 @@ public final class Defragmenter implements IdleRewrites.Steps {
             try (Slice end = new Slice(ChunkKeys.first(ChunkKeys.LOGGED_RUN));
                     ReadOptions options =
                             new ReadOptions().setFillCache(false).setIterateUpperBound(end);
-                    RocksIterator records = db.newIterator(handle, options)) {
-                ScatterScan scan = new ScatterScan(records);
+                    RocksIterator records = db.newIterator(handle, options);
+                    Slice endOfRuns = new Slice(ChunkKeys.first(ChunkKeys.OLD_LOGGED_RUN));
+                    ReadOptions ofRuns = new ReadOptions(options).setIterateUpperBound(endOfRuns);
+                    RocksIterator runs = db.newIterator(handle, ofRuns)) {
+                ScatterScan scan = new ScatterScan(records, runs);
                 while (blockCount < STEP_BLOCKS
                         && scannedBytes < STEP_BYTES
                         && hasRegion()

@@ -3,8 +3,11 @@ package io.mirach.server.store.defrag;
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.server.store.direct.ReadBatch;
+import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LoggedBlock;
+import io.mirach.server.store.format.LoggedRun;
 import io.mirach.server.store.format.LoggedStripe;
+import io.mirach.server.store.rocks.RecordScan;
 import io.mirach.server.store.segment.PlacedBlock;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
@@ -23,17 +27,22 @@ final class ScatterScan {
     private static final int MAX_BLOCKS_PER_SAVED_READ = LoggedStripe.BLOCKS / 2;
     // Fewer are not worth a file and two syncs.
     private static final int MIN_SAVED_READS = 4;
+    // About what it costs to ask the runs instead.
+    private static final int MAX_LAYER_SEEKS = 64;
     private static final Comparator<LoggedBlock> IN_DISK_ORDER =
             Comparator.comparingLong(LoggedBlock::segment).thenComparingLong(LoggedBlock::offset);
 
     private final RocksIterator records;
+    private final RocksIterator runs;
     private long costBytes;
 
     /**
      * @param records borrowed; ends behind the last stripe
+     * @param runs borrowed; ends behind the last run
      */
-    ScatterScan(RocksIterator records) {
+    ScatterScan(RocksIterator records, RocksIterator runs) {
         this.records = records;
+        this.runs = runs;
     }
 
     /** About what the scan has read so far. */
@@ -80,21 +89,78 @@ final class ScatterScan {
 
     /**
      * A move would store such a block twice. Layers share a place only at the same block number.
+     * Among many layers, one block of each stripe names those to ask. Flattening shares whole
+     * ranges, so that misses little, and a miss costs only space.
      */
     private void removeShared(Extent extent, List<List<PlacedBlock>> stripes)
             throws RocksDBException {
         Set<LoggedBlock> own = new HashSet<>();
         stripes.forEach(stripe -> stripe.forEach(each -> own.add(each.place())));
-        Optional<Extent> found = seek(new Extent(0, extent.number()));
-        while (found.isPresent() && !own.isEmpty()) {
-            Extent other = found.get();
-            if (other.number() == extent.number() && other.layer() != extent.layer()) {
+        Set<Long> layers = new TreeSet<>();
+        if (!addLayersAt(extent.number(), layers)) {
+            for (List<PlacedBlock> stripe : stripes) {
+                addLayersOfRuns(stripe.get(0), layers);
+            }
+        }
+        layers.remove(extent.layer());
+        for (long layer : layers) {
+            Extent other = new Extent(layer, extent.number());
+            if (!own.isEmpty() && seek(other).isPresent()) {
                 stripes(other).forEach(stripe -> stripe.forEach(each -> own.remove(each.place())));
             }
-            long layer = other.number() < extent.number() ? other.layer() : other.layer() + 1;
-            found = seek(new Extent(layer, extent.number()));
         }
         stripes.forEach(stripe -> stripe.removeIf(each -> !own.contains(each.place())));
+    }
+
+    /** Adds the layers that have an extent. Returns false if the group has too many to ask all. */
+    private boolean addLayersAt(long number, Set<Long> layers) throws RocksDBException {
+        Optional<Extent> found = seek(new Extent(0, number));
+        for (int seeks = 1; found.isPresent() && seeks < MAX_LAYER_SEEKS; seeks++) {
+            Extent other = found.get();
+            if (other.number() == number) {
+                layers.add(other.layer());
+            }
+            long layer = other.number() < number ? other.layer() : other.layer() + 1;
+            found = seek(new Extent(layer, number));
+        }
+        return found.isEmpty();
+    }
+
+    /**
+     * Adds the layer that wrote a block, and those that took over places in its segment. The table
+     * of layers cannot tell: it forgets the parent of a flattened clone.
+     */
+    private void addLayersOfRuns(PlacedBlock block, Set<Long> layers) throws RocksDBException {
+        long segment = block.place().segment();
+        costBytes += 2 * Block.BYTES;
+        runs.seekForPrev(ChunkKeys.loggedRun(segment, block.place().offset()));
+        if (RecordScan.isAt(runs, ChunkKeys.LOGGED_RUN)) {
+            addWriter(block, layers);
+        }
+        runs.status();
+        // The records of shared stripes follow that of offset 0.
+        byte[] first = ChunkKeys.loggedRun(segment, 0);
+        byte[] end = ChunkKeys.loggedRun(segment, 1);
+        runs.seek(first);
+        if (runs.isValid() && ChunkKeys.compare(runs.key(), first) == 0) {
+            addWriter(block, layers);
+            runs.next();
+        }
+        while (runs.isValid() && ChunkKeys.compare(runs.key(), end) < 0) {
+            long layer = LoggedRun.decode(runs.value()).get(0).layer();
+            layers.add(layer);
+            costBytes += Block.BYTES;
+            runs.seek(ChunkKeys.sharedRun(segment, layer + 1, 0));
+        }
+        runs.status();
+    }
+
+    private void addWriter(PlacedBlock block, Set<Long> layers) {
+        for (LoggedRun run : LoggedRun.decode(runs.value())) {
+            if (run.firstBlock() <= block.block() && block.block() < run.endBlock()) {
+                layers.add(run.layer());
+            }
+        }
     }
 
     private static List<List<PlacedBlock>> worthRewriting(List<List<PlacedBlock>> stripes) {
