@@ -3,8 +3,10 @@ package io.mirach.server.chunk;
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.server.store.format.LoggedStripe;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,6 +34,8 @@ final class RecordPrefetch {
     static final int FETCHES_PER_PAGE_CACHE_READ = 2;
     static final int ENTRIES_PER_PROBE = 64;
     private static final int MAX_CREDIT = 1024;
+    // Of a clone that is flattened: its own layer and the nearest parents.
+    private static final int FLATTENED_LAYERS = 4;
 
     private final Records records;
     private final LongSupplier nanoTime;
@@ -70,6 +74,13 @@ final class RecordPrefetch {
                 fetch(write.identity(), write.offsetBytes(), tables);
             } else if (command instanceof ChunkCommand.Zero zero) {
                 fetch(zero.identity(), zero.offsetBytes(), tables);
+            } else if (command instanceof ChunkCommand.MergeLayers merge) {
+                fetchStep(List.of(merge.lower(), merge.upper()), merge.fromBlock(), tables);
+            } else if (command instanceof ChunkCommand.CopyParents copy
+                    && tables.layer(copy.layer()).isPresent()) {
+                List<LayerId> chain =
+                        tables.chainOf(copy.layer()).stream().limit(FLATTENED_LAYERS).toList();
+                fetchStep(chain, copy.fromBlock(), tables);
             } else {
                 continue;
             }
@@ -85,13 +96,30 @@ final class RecordPrefetch {
                 () ->
                         tables.volume(write.volume())
                                 .ifPresent(
-                                        known -> {
-                                            long start = nanoTime.getAsLong();
-                                            records.warm(
-                                                    write.head(),
-                                                    Block.indexOf(offsetBytes),
-                                                    known.volume().blocksPerExtent());
-                                            ended(start);
-                                        }));
+                                        known ->
+                                                warm(
+                                                        write.head(),
+                                                        Block.indexOf(offsetBytes),
+                                                        known.volume().blocksPerExtent())));
+    }
+
+    /** A step begins anywhere in a stripe. In a sparse layer it reaches further than this. */
+    private void fetchStep(List<LayerId> layers, long fromBlock, GroupTables tables) {
+        for (LayerId layer : layers) {
+            Optional<Integer> perExtent = tables.layer(layer).map(tables::blocksPerExtent);
+            for (int ahead = 0;
+                    perExtent.isPresent() && ahead <= MergePlan.COPIED_AT_ONCE;
+                    ahead += LoggedStripe.BLOCKS) {
+                long block = fromBlock + ahead;
+                credit.decrementAndGet();
+                readers.execute(() -> warm(layer, block, perExtent.orElseThrow()));
+            }
+        }
+    }
+
+    private void warm(LayerId layer, long block, int blocksPerExtent) {
+        long start = nanoTime.getAsLong();
+        records.warm(layer, block, blocksPerExtent);
+        ended(start);
     }
 }

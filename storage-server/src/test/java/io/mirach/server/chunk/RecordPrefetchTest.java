@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.LayerId;
 import io.mirach.server.store.StoreConfigs;
+import io.mirach.server.store.format.LayerWork.Kind;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +63,24 @@ class RecordPrefetchTest {
         fetched.clear();
         append(1);
         assertThat(fetched).isEmpty();
+    }
+
+    @Test
+    void aMergeStepHasItsStripesFetchedInBothLayers() {
+        LayerId upper = new LayerId(200);
+        replica.apply(Commands.seal(Commands.HEAD, upper, 100));
+        prefetch.timed(() -> nanos.addAndGet(RecordPrefetch.SLOW_NANOS));
+        var merge = new ChunkCommand.MergeLayers(Commands.HEAD, upper, Kind.UP, 7, 64);
+        var late = new ChunkCommand.CopyParents(new LayerId(999), 0, 64);
+        var flatten = new ChunkCommand.CopyParents(upper, 1, 64);
+        List<ByteBuf> entry =
+                List.of(
+                        ChunkCommandCodec.encode(merge, ByteBufAllocator.DEFAULT),
+                        ChunkCommandCodec.encode(late, ByteBufAllocator.DEFAULT),
+                        ChunkCommandCodec.encode(flatten, ByteBufAllocator.DEFAULT));
+        prefetch.appended(() -> entry, replica.machine.tables());
+        entry.forEach(ByteBuf::release);
+        assertThat(fetched).containsExactly(7L, 39L, 71L, 7L, 39L, 71L, 1L, 33L, 65L, 1L, 33L, 65L);
     }
 
     private void warm(LayerId layer, long block, int blocksPerExtent) {
