@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
                     + " (7d). A damaged block is repaired from another replica. A replica"
                     + " that differs from the majority is discarded and rebuilt.",
             "The scrub starts once all replicas are online and up to date. The"
-                    + " setting 'limits.scrub-rate' limits each node's read rate. The"
+                    + " setting 'limits.scrub-rate' limits each disk's read rate. The"
                     + " command waits until the group is clean. If you interrupt it, the"
                     + " scrub continues."
         },

@@ -34,6 +34,13 @@ final class Comparison {
     // So long a verification waits for a replica that drops out, as when its node restarts.
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+    /** A piece that a replica gives up is shortened, down to this size: 16 MiB. */
+    static final int MIN_BLOCKS = 4096;
+
+    private static final int SHORTER_BY = 4;
+    // After so many pieces, a longer one is tried again.
+    static final int SHORT_PIECES = 32;
+
     /** Has one piece compared. */
     interface Pieces {
         /**
@@ -78,6 +85,8 @@ final class Comparison {
     // By data dir, over the pieces that are done.
     private final Map<UUID, Result> sums = new LinkedHashMap<>();
     private long nextExtent;
+    private int pieceBlocks;
+    private int piecesOfThisSize;
     private boolean isInMap;
     private long savedNanos;
     private OptionalLong waitsSinceNanos = OptionalLong.empty();
@@ -110,6 +119,7 @@ final class Comparison {
                             ""));
         }
         this.nextExtent = at.nextExtent();
+        this.pieceBlocks = means.pieceBlocks();
         this.isInMap = Proofs.of(group).all().contains(proof);
         this.savedNanos = means.nanoTime().getAsLong();
         this.view = shown(sums.values(), false);
@@ -132,7 +142,7 @@ final class Comparison {
     }
 
     private void compareNext() {
-        DigestPiece piece = new DigestPiece(series(proof.kind()), nextExtent, means.pieceBlocks());
+        DigestPiece piece = new DigestPiece(series(proof.kind()), nextExtent, pieceBlocks);
         CompletableFuture<Verification.Outcome> found =
                 means.pieces()
                         .compare(
@@ -177,6 +187,14 @@ final class Comparison {
     private void judge(Verification.Outcome found) {
         means.ledger().requireCurrent(group);
         VerificationView piece = found.view();
+        if (piece.verdict() != Verdict.DIFFERENT
+                && Verification.any(piece.replicas(), State.GAVE_UP)
+                && pieceBlocks > MIN_BLOCKS) {
+            // A disk that slows its writers lets a state be held only briefly.
+            resize(Math.max(MIN_BLOCKS, pieceBlocks / SHORTER_BY));
+            compareNext();
+            return;
+        }
         List<UUID> absent =
                 piece.replicas().stream().filter(r -> !hasRead(r)).map(Result::dataDir).toList();
         if (endsAt(piece, !absent.isEmpty())) {
@@ -188,6 +206,9 @@ final class Comparison {
             return;
         }
         waitsSinceNanos = OptionalLong.empty();
+        if (++piecesOfThisSize == SHORT_PIECES) {
+            resize((int) Math.min(means.pieceBlocks(), (long) pieceBlocks * SHORTER_BY));
+        }
         asked.removeIf(replica -> absent.contains(replica.dataDir()));
         piece.replicas().forEach(result -> sums.merge(result.dataDir(), result, Comparison::plus));
         boolean equal = Verification.verdict(List.copyOf(sums.values())) == Verdict.EQUAL;
@@ -209,6 +230,11 @@ final class Comparison {
         } else {
             compareNext();
         }
+    }
+
+    private void resize(int blocks) {
+        pieceBlocks = blocks;
+        piecesOfThisSize = 0;
     }
 
     /**

@@ -12,6 +12,7 @@ import io.mirach.server.store.copy.StatePiece;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBufAllocator;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -26,6 +27,8 @@ import org.slf4j.LoggerFactory;
 final class DigestJob {
     private static final Logger LOG = LoggerFactory.getLogger(DigestJob.class);
     private static final int PAGE_BYTES = 1 << 20;
+    // From here on, a group may write less than 8 MiB/s.
+    private static final double HIGH_PRESSURE = 0.5;
 
     final UUID group;
     final DigestOrder order;
@@ -37,7 +40,7 @@ final class DigestJob {
     // Confined to the thread that takes the steps.
     private final StateDigest digest = new StateDigest();
     private Optional<StatePiece> piece = Optional.empty();
-    long dueNanos = Scheduler.nanoTime();
+    private long heldSinceNanos = Scheduler.nanoTime();
     private long totalBlocks;
     private long damagedBlocks;
     private String firstDamage = "";
@@ -95,6 +98,23 @@ final class DigestJob {
             return now == WriteGate.WAIT && piece.isEmpty() && !isOfRecords();
         }
         return !now.admitsWrites();
+    }
+
+    /**
+     * Whether it has kept the cleaner from deleting segments for too long, while writers depend on
+     * that. {@link Comparison} then orders a shorter piece.
+     */
+    boolean holdsBackWriters(Duration maxHold, long nowNanos) {
+        return state.isOpen()
+                && nowNanos - heldSinceNanos >= maxHold.toNanos()
+                && gate.get().pressure() >= HIGH_PRESSURE;
+    }
+
+    /** No shorter piece could replace such a one, so only its waits for a turn are limited. */
+    void tookTurn(long nowNanos) {
+        if (order.piece().filter(each -> each.blocks() <= Comparison.MIN_BLOCKS).isPresent()) {
+            heldSinceNanos = nowNanos;
+        }
     }
 
     private boolean isOfRecords() {

@@ -12,6 +12,7 @@ import io.mirach.server.cluster.ReplicaDigest;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBufAllocator;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,8 @@ public final class Digests implements AutoCloseable {
     private static final int KEPT_PER_DIR = 1024;
     // So much of a pause that took too long is made up for.
     private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    // Also the gap between two pieces, or a certification would be slower than its copy.
+    private static final long URGENT_SLACK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long END_SECONDS = 10;
 
     /** Finds how far a replica of this node is. */
@@ -48,11 +51,42 @@ public final class Digests implements AutoCloseable {
     /**
      * How fast replicas are read, in bytes per second over all replicas of one data dir.
      *
+     * @param leisurely 0 for a rate by the disk's size
      * @param urgent while something waits for the result
+     * @param maxHold how long a digest may hold its state while writers are heavily slowed
      */
-    public record Pace(long leisurely, long urgent) {
-        long of(DigestOrder order) {
-            return order.urgent() ? urgent : leisurely;
+    public record Pace(long leisurely, long urgent, Duration maxHold) {
+        public static final Duration MAX_HOLD = Duration.ofSeconds(10);
+        private static final long MIN_BYTES_PER_SECOND = 32L << 20;
+        // A quarter of the default period: a scrub waits until all disks of its group are free.
+        private static final long WHOLE_DISK_SECONDS = Duration.ofDays(7).toSeconds() / 4;
+
+        long ofScrubs(long diskBytes) {
+            return leisurely > 0
+                    ? leisurely
+                    : Math.max(MIN_BYTES_PER_SECOND, diskBytes / WHOLE_DISK_SECONDS);
+        }
+    }
+
+    /** Spaces pages to a rate, from one digest to the next. Confined to a data dir's thread. */
+    static final class Turns {
+        private final long bytesPerSecond;
+        private final long slackNanos;
+        private long dueNanos;
+
+        Turns(long bytesPerSecond, long slackNanos, long nowNanos) {
+            this.bytesPerSecond = bytesPerSecond;
+            this.slackNanos = slackNanos;
+            this.dueNanos = nowNanos;
+        }
+
+        void taken(long beganNanos, long bytes) {
+            long lateNanos = Math.max(0, Math.min(beganNanos - dueNanos, slackNanos));
+            dueNanos = beganNanos - lateNanos + (long) (1e9 * bytes / bytesPerSecond);
+        }
+
+        long waitNanos(long nowNanos) {
+            return Math.max(0, dueNanos - nowNanos);
         }
     }
 
@@ -79,15 +113,17 @@ public final class Digests implements AutoCloseable {
      *
      * @param state owned by this from now on
      * @param gate of the disk, which keeps what is overwritten meanwhile
+     * @param diskBytes the size of that disk
      */
     public void begin(
             UUID dataDir,
             UUID raftGroupId,
             DigestOrder order,
             StateExport state,
-            Supplier<WriteGate> gate) {
+            Supplier<WriteGate> gate,
+            long diskBytes) {
         DigestJob job = new DigestJob(raftGroupId, order, state, gate, damageOfDir.apply(dataDir));
-        if (!dirs.computeIfAbsent(dataDir, Dir::new).add(job)) {
+        if (!dirs.computeIfAbsent(dataDir, id -> new Dir(id, diskBytes)).add(job)) {
             job.close();
         }
     }
@@ -140,14 +176,23 @@ public final class Digests implements AutoCloseable {
     /** The jobs of one data dir. It has a thread only while one of them runs. */
     private final class Dir {
         private final UUID id;
+        private final Turns leisurely;
+        private final Turns urgent;
         // Guarded by this; the oldest first.
         private final List<DigestJob> jobs = new ArrayList<>();
         // Those whose state the thread has yet to close.
         private final List<DigestJob> open = new ArrayList<>();
         private boolean works;
 
-        Dir(UUID id) {
+        Dir(UUID id, long diskBytes) {
             this.id = id;
+            long now = Scheduler.nanoTime();
+            this.leisurely = new Turns(pace.ofScrubs(diskBytes), SLACK_NANOS, now);
+            this.urgent = new Turns(pace.urgent(), URGENT_SLACK_NANOS, now);
+        }
+
+        private Turns turnsOf(DigestJob job) {
+            return job.order.urgent() ? urgent : leisurely;
         }
 
         synchronized Optional<DigestJob> find(UUID group, long order) {
@@ -200,13 +245,18 @@ public final class Digests implements AutoCloseable {
                     continue;
                 }
                 long now = Scheduler.nanoTime();
-                long lateNanos = Math.max(0, Math.min(now - job.dueNanos, SLACK_NANOS));
-                job.dueNanos =
-                        now - lateNanos + (long) (1e9 * job.step(allocator) / pace.of(job.order));
+                turnsOf(job).taken(now, job.step(allocator));
+                job.tookTurn(Scheduler.nanoTime());
             }
         }
 
         private synchronized Optional<DigestJob> next() {
+            // Those that wait for their turn hold a state too.
+            for (DigestJob job : open) {
+                if (job.holdsBackWriters(pace.maxHold(), Scheduler.nanoTime())) {
+                    job.giveUp("writers wait for the space that the digest holds");
+                }
+            }
             Optional<DigestJob> next = first();
             works = next.isPresent();
             notifyAll();
@@ -226,7 +276,7 @@ public final class Digests implements AutoCloseable {
         private synchronized boolean awaitDue(DigestJob job) {
             try {
                 while (job.isRunning() && first().equals(Optional.of(job))) {
-                    long leftNanos = job.dueNanos - Scheduler.nanoTime();
+                    long leftNanos = turnsOf(job).waitNanos(Scheduler.nanoTime());
                     if (leftNanos <= 0) {
                         return true;
                     }

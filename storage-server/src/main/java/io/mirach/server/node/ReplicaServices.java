@@ -78,7 +78,8 @@ final class ReplicaServices {
                                 config.replication().scrubBytesPerSecond(),
                                 config.replication()
                                         .backfillBytesPerSecondOr(
-                                                Backfills.DEFAULT_BYTES_PER_SECOND)),
+                                                Backfills.DEFAULT_BYTES_PER_SECOND),
+                                Digests.Pace.MAX_HOLD),
                         ByteBufAllocator.DEFAULT);
     }
 

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DigestTest {
     private static final UUID DIR = new UUID(3, 3);
     private static final long FAST = 1L << 40;
+    private static final long DISK_BYTES = 1L << 30;
     private static final int MIN_PAGE_BYTES = 8 << 10;
 
     @TempDir Path folder;
@@ -244,12 +245,13 @@ class DigestTest {
 
     private final RecordedDamage damage = new RecordedDamage();
     private final AtomicReference<WriteGate> gate = new AtomicReference<>(WriteGate.OPEN);
+    private Duration maxHold = Duration.ofHours(1);
 
     private Digests digests(long bytesPerSecond) {
         return new Digests(
                 (dir, group) -> OptionalLong.of(99),
                 dir -> damage,
-                new Digests.Pace(bytesPerSecond, FAST),
+                new Digests.Pace(bytesPerSecond, FAST, maxHold),
                 ByteBufAllocator.DEFAULT);
     }
 
@@ -263,7 +265,8 @@ class DigestTest {
                 Replica.GROUP,
                 new DigestOrder(id, only, Optional.empty()),
                 leader.machine.export(),
-                gate::get);
+                gate::get,
+                DISK_BYTES);
     }
 
     @Test
@@ -277,7 +280,8 @@ class DigestTest {
                         Replica.GROUP,
                         new DigestOrder(1, List.of(), piece),
                         leader.machine.export(),
-                        () -> WriteGate.OPEN);
+                        () -> WriteGate.OPEN,
+                        DISK_BYTES);
                 ReplicaDigest.Query query = new ReplicaDigest.Query(dir, Replica.GROUP, 1);
                 await().atMost(Duration.ofSeconds(30))
                         .until(() -> digests.answer(query).bytes() > 0);
@@ -287,7 +291,8 @@ class DigestTest {
                     Replica.GROUP,
                     new DigestOrder(2, List.of(DIR), piece),
                     leader.machine.export(),
-                    () -> WriteGate.OPEN);
+                    () -> WriteGate.OPEN,
+                    DISK_BYTES);
             assertThat(ended(digests, 2).nextExtent()).hasValue(Proof.Cursor.END);
             assertThat(answer(digests, 1).state()).isEqualTo(ReplicaDigest.State.RUNNING);
         }
@@ -377,9 +382,24 @@ class DigestTest {
                     Replica.GROUP,
                     new DigestOrder(2, List.of(), Optional.empty()),
                     state,
-                    gate::get);
+                    gate::get,
+                    DISK_BYTES);
             assertThat(ended(digests, 2).state()).isEqualTo(ReplicaDigest.State.FAILED);
             leader.openStores();
+        }
+    }
+
+    @Test
+    void aLongHoldGivesWayToWritersThatAreHeavilySlowed() {
+        fill();
+        maxHold = Duration.ZERO;
+        try (Digests digests = digests(FAST)) {
+            gate.set(WriteGate.slowedBy(0.4));
+            begin(digests, 1);
+            assertThat(ended(digests, 1).state()).isEqualTo(ReplicaDigest.State.DONE);
+            gate.set(WriteGate.slowedBy(0.6));
+            begin(digests, 2);
+            assertThat(ended(digests, 2).detail()).contains("writers wait");
         }
     }
 
@@ -401,7 +421,8 @@ class DigestTest {
                     Replica.GROUP,
                     order,
                     leader.machine.export(),
-                    () -> gate.getAndSet(later));
+                    () -> gate.getAndSet(later),
+                    DISK_BYTES);
             return ended(digests, 1).state();
         }
     }
@@ -411,7 +432,9 @@ class DigestTest {
         fill();
         try (Digests digests = digests(FAST)) {
             DigestOrder order = new DigestOrder(1, List.of(DIR), Optional.of(DigestPiece.RECORDS));
-            digests.begin(DIR, Replica.GROUP, order, leader.machine.export(), () -> WriteGate.WAIT);
+            gate.set(WriteGate.WAIT);
+            digests.begin(
+                    DIR, Replica.GROUP, order, leader.machine.export(), gate::get, DISK_BYTES);
             assertThat(ended(digests, 1).state()).isEqualTo(ReplicaDigest.State.DONE);
         }
     }

@@ -44,6 +44,10 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
         holding = true;
     }
 
+    synchronized boolean holdsAny() {
+        return !held.isEmpty();
+    }
+
     void release() {
         holding = false;
         List<Proposal> all = List.copyOf(held);

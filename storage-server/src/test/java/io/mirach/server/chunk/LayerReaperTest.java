@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.WriteGate;
@@ -134,6 +135,26 @@ class LayerReaperTest {
         assertThat(replica.machine.tables().volume(VOLUME).orElseThrow().snapshots())
                 .containsOnly(Map.entry(200L, HEAD));
         assertThat(reaper.waitingBytes(Replica.GROUP)).isZero();
+    }
+
+    @Test
+    void aDataDirThatHangsHoldsUpNoMergesOfAnother(@TempDir Path other) {
+        write(HEAD, 1, 0, Block.BYTES);
+        apply(Commands.seal(HEAD, SECOND, 100));
+        write(SECOND, 2, 0, 2 * Block.BYTES);
+        apply(Commands.keep(100));
+        try (Replica hanging = new Replica(other, StoreConfigs.unflushed())) {
+            hanging.follow(replica);
+            DirectLog log = new DirectLog(hanging);
+            log.hold();
+            service.serve(new UUID(9, 9), new PlacementGroupId(2), log, hanging.machine);
+            reaper.start();
+            Awaitility.await().until(log::holdsAny);
+            service.serve(Replica.DIR, PG, new DirectLog(replica), replica.machine);
+            Awaitility.await().until(() -> chain().equals(List.of(SECOND)));
+            reaper.close();
+            log.release();
+        }
     }
 
     @Test

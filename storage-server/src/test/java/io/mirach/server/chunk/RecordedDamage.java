@@ -6,7 +6,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Remembers all damage that it is told of. */
-final class RecordedDamage implements DamageListener {
+public final class RecordedDamage implements DamageListener {
     record Block(LayerId layer, long block, String how) {}
 
     final List<Block> blocks = new CopyOnWriteArrayList<>();

@@ -3,6 +3,7 @@ package io.mirach.server.maintenance;
 import static io.mirach.admin.VerificationView.State.DAMAGED;
 import static io.mirach.admin.VerificationView.State.DIFFERENT;
 import static io.mirach.admin.VerificationView.State.DONE;
+import static io.mirach.admin.VerificationView.State.GAVE_UP;
 import static io.mirach.admin.VerificationView.State.UNREACHABLE;
 import static io.mirach.model.Proof.Cursor.END;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -42,6 +43,7 @@ class ComparisonTest {
     private record Asked(
             List<Replica> replicas,
             long from,
+            int blocks,
             Consumer<VerificationView> progress,
             CompletableFuture<Verification.Outcome> outcome) {}
 
@@ -49,6 +51,7 @@ class ComparisonTest {
     private final ProofLedger ledger = new ProofLedger(() -> state, () -> true, this::log);
     private Asked asked;
     private long nanos;
+    private int pieceBlocks = 10;
 
     private CompletableFuture<MetaReply> log(MetaCommand command) {
         MetaTransition transition = MetaTransition.apply(state, command);
@@ -67,6 +70,7 @@ class ComparisonTest {
                             new Asked(
                                     replicas,
                                     piece.fromExtent(),
+                                    piece.blocks(),
                                     progress,
                                     new CompletableFuture<>());
                     return asked.outcome();
@@ -74,7 +78,7 @@ class ComparisonTest {
         Comparison run =
                 new Comparison(
                         new Comparison.Means(
-                                pieces, ledger, 10, () -> 0, () -> nanos, Runnable::run),
+                                pieces, ledger, pieceBlocks, () -> 0, () -> nanos, Runnable::run),
                         group(),
                         group().replicaSet().replicas(),
                         proof,
@@ -148,6 +152,32 @@ class ComparisonTest {
         answer(5, 8, DONE, DIFFERENT, DONE);
         assertThat(run.outcome)
                 .isCompletedWithValueMatching(view -> view.verdict() == Verdict.DIFFERENT);
+    }
+
+    @Test
+    void aPieceThatIsGivenUpIsShortenedForAWhile() {
+        pieceBlocks = 16 * Comparison.MIN_BLOCKS;
+        Comparison run = start(Proof.Kind.SCRUB);
+        answer(0, 5, DONE, GAVE_UP, DONE);
+        for (int from = 0; from < Comparison.SHORT_PIECES; from++) {
+            assertThat(asked.blocks()).isEqualTo(pieceBlocks / 4);
+            answer(from, from + 1, DONE, DONE, DONE);
+        }
+        assertThat(asked.blocks()).isEqualTo(pieceBlocks);
+        answer(Comparison.SHORT_PIECES, END, DONE, DONE, DONE);
+        assertThat(run.view().verdict()).isEqualTo(Verdict.EQUAL);
+        assertThat(run.view().replicas()).allMatch(r -> r.doneBlocks() == 330);
+    }
+
+    @Test
+    void aScrubEndsWhenItsShortestPieceIsGivenUp() {
+        pieceBlocks = 2 * Comparison.MIN_BLOCKS;
+        Comparison run = start(Proof.Kind.SCRUB);
+        answer(0, 5, DONE, GAVE_UP, DONE);
+        assertThat(asked.blocks()).isEqualTo(Comparison.MIN_BLOCKS);
+        answer(0, 5, DONE, GAVE_UP, DONE);
+        assertThat(run.outcome)
+                .isCompletedWithValueMatching(view -> view.verdict() == Verdict.INCOMPLETE);
     }
 
     @Test

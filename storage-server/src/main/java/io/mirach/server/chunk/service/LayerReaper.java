@@ -11,22 +11,26 @@ import io.mirach.server.chunk.MergePlan;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.space.FreeSpace;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Rids the placement groups that this node leads of layers that no snapshot names, and clones of
- * their parents: in the background, on one thread, one command at a time and no faster than it may.
+ * their parents. Each data dir has a thread, which logs one command at a time at a limited rate.
  * Groups and layers take turns, so that a small one does not wait for a large one. It can be broken
  * off at any moment, and whoever leads next goes on. Thread-safe.
  */
@@ -36,26 +40,75 @@ public final class LayerReaper implements AutoCloseable {
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long ANSWER_SECONDS = 30;
     private static final long END_SECONDS = 10;
+    private static final long BYTES_PER_SECOND_AND_DIR = 16L << 20;
+
+    /** Spaces commands to a rate. Thread-safe. */
+    static final class Rate {
+        private final long bytesPerSecond;
+        private long dueNanos = Long.MIN_VALUE;
+
+        private Rate(long bytesPerSecond) {
+            this.bytesPerSecond = bytesPerSecond;
+        }
+
+        /** Gives each data dir its rate. All share one that is set. */
+        static Supplier<Rate> ofDirs(long bytesPerSecond) {
+            if (bytesPerSecond == 0) {
+                return () -> new Rate(BYTES_PER_SECOND_AND_DIR);
+            }
+            Rate shared = new Rate(bytesPerSecond);
+            return () -> shared;
+        }
+
+        /** Notes a command, and returns when its thread may begin the next. */
+        synchronized long taken(long beganNanos, int blocks) {
+            dueNanos =
+                    Math.max(dueNanos, beganNanos)
+                            + (long) (1e9 * blocks * Block.BYTES / bytesPerSecond);
+            return dueNanos;
+        }
+    }
+
+    /** The merges of one data dir. */
+    private static final class Dir {
+        final UUID id;
+        final Rate rate;
+        final ExecutorService thread;
+        // Confined to the thread.
+        final Map<PlacementGroupId, MergePlan> plans = new HashMap<>();
+        // By Raft group; of those that are led here.
+        volatile Map<UUID, Long> waitingBytes = Map.of();
+
+        Dir(UUID id, Rate rate) {
+            this.id = id;
+            this.rate = rate;
+            this.thread = Scheduler.timer("mirach-merge-" + id);
+        }
+    }
+
+    private interface Round {
+        /** Returns whether there was anything to do. */
+        boolean run() throws InterruptedException;
+    }
 
     private final ChunkService chunks;
-    private final long bytesPerSecond;
-    // Confined to the thread.
-    private final Map<PlacementGroupId, MergePlan> plans = new HashMap<>();
-    // By Raft group; of those that this node leads.
-    private final Map<UUID, Long> waitingBytes = new ConcurrentHashMap<>();
+    private final Supplier<Rate> rates;
+    // Changed under this.
+    private final Map<UUID, Dir> dirs = new ConcurrentHashMap<>();
     private final Set<PlacementGroupId> pausedFlattens = ConcurrentHashMap.newKeySet();
     private final ExecutorService thread = Scheduler.timer("mirach-merge");
 
     /**
-     * @param bytesPerSecond of blocks that are copied, over all groups that this node leads
+     * @param bytesPerSecond of blocks that are copied, over all groups that this node leads; 0
+     *     for a default rate on each data dir
      */
     public LayerReaper(ChunkService chunks, long bytesPerSecond) {
         this.chunks = chunks;
-        this.bytesPerSecond = bytesPerSecond;
+        this.rates = Rate.ofDirs(bytesPerSecond);
     }
 
     public void start() {
-        thread.execute(this::run);
+        thread.execute(() -> run(thread, this::followDirs));
     }
 
     /**
@@ -63,14 +116,37 @@ public final class LayerReaper implements AutoCloseable {
      * snapshots; 0 if this node does not lead it.
      */
     public long waitingBytes(UUID raftGroupId) {
-        return waitingBytes.getOrDefault(raftGroupId, 0L);
+        return dirs.values().stream()
+                .mapToLong(dir -> dir.waitingBytes.getOrDefault(raftGroupId, 0L))
+                .max()
+                .orElse(0);
     }
 
-    private void run() {
+    /** Keeps a thread for each data dir that has groups. */
+    private synchronized boolean followDirs() {
+        Set<UUID> served = new TreeSet<>();
+        chunks.groups().forEach(group -> served.add(group.dataDir()));
+        for (Dir dir : dirs.values()) {
+            if (!served.remove(dir.id)) {
+                dir.thread.shutdownNow();
+                dirs.remove(dir.id);
+            }
+        }
+        if (!thread.isShutdown()) {
+            for (UUID id : served) {
+                Dir dir = new Dir(id, rates.get());
+                dirs.put(id, dir);
+                dir.thread.execute(() -> run(dir.thread, () -> round(dir)));
+            }
+        }
+        return false;
+    }
+
+    private static void run(ExecutorService thread, Round round) {
         try {
             while (true) {
-                if (!round()) {
-                    pause(IDLE_NANOS);
+                if (!round.run()) {
+                    pause(thread, IDLE_NANOS);
                 }
             }
         } catch (InterruptedException e) {
@@ -85,19 +161,22 @@ public final class LayerReaper implements AutoCloseable {
     }
 
     /** Gives every group a turn; returns whether there was anything to do. */
-    private boolean round() throws InterruptedException {
+    private boolean round(Dir dir) throws InterruptedException {
         boolean any = false;
         Map<UUID, Long> waiting = new HashMap<>();
         for (ServedGroup group : chunks.groups()) {
+            if (!group.dataDir().equals(dir.id)) {
+                continue;
+            }
             if (!group.leads()) {
-                plans.remove(group.id());
+                dir.plans.remove(group.id());
                 continue;
             }
             MergePlan plan =
-                    plans.computeIfAbsent(group.id(), id -> new MergePlan(Scheduler::nanoTime));
+                    dir.plans.computeIfAbsent(group.id(), id -> new MergePlan(Scheduler::nanoTime));
             try {
                 for (LayerId layer : plan.candidates(group.machine().tables())) {
-                    any |= turn(group, plan, layer);
+                    any |= turn(dir, group, plan, layer);
                 }
             } catch (MirachException e) {
                 LOG.debug("{} merges no layers now", group.id(), e);
@@ -106,20 +185,20 @@ public final class LayerReaper implements AutoCloseable {
                 LOG.warn("{} cannot merge layers now: {}", group.id(), e.toString());
             }
             waiting.put(
-                    group.machine().groupId(), plans.get(group.id()).waitingBlocks() * Block.BYTES);
+                    group.machine().groupId(),
+                    dir.plans.get(group.id()).waitingBlocks() * Block.BYTES);
         }
-        waitingBytes.keySet().retainAll(waiting.keySet());
-        waitingBytes.putAll(waiting);
+        dir.waitingBytes = waiting;
         return any;
     }
 
-    private boolean turn(ServedGroup group, MergePlan plan, LayerId layer)
+    private boolean turn(Dir dir, ServedGroup group, MergePlan plan, LayerId layer)
             throws InterruptedException {
         long begun = Scheduler.nanoTime();
         boolean any = false;
         while (Scheduler.nanoTime() - begun < TURN_NANOS && group.leads()) {
             long from = Scheduler.nanoTime();
-            Optional<MergePlan.Step> step = next(group, plan, layer);
+            Optional<MergePlan.Step> step = next(dir, group, plan, layer);
             if (step.isEmpty()) {
                 return any;
             }
@@ -128,14 +207,12 @@ public final class LayerReaper implements AutoCloseable {
                 plan.refused(layer);
                 return any;
             }
-            long dueNanos =
-                    (long) ((double) step.get().blocks() * Block.BYTES / bytesPerSecond * 1e9);
-            pause(dueNanos - (Scheduler.nanoTime() - from));
+            pause(dir.thread, dir.rate.taken(from, step.get().blocks()) - Scheduler.nanoTime());
         }
         return any;
     }
 
-    private Optional<MergePlan.Step> next(ServedGroup group, MergePlan plan, LayerId layer)
+    private Optional<MergePlan.Step> next(Dir dir, ServedGroup group, MergePlan plan, LayerId layer)
             throws InterruptedException {
         ChunkStateMachine machine = group.machine();
         try {
@@ -152,7 +229,7 @@ public final class LayerReaper implements AutoCloseable {
                 throw failure;
             }
             // The reader may yet go on with it.
-            plans.put(group.id(), new MergePlan(Scheduler::nanoTime));
+            dir.plans.put(group.id(), new MergePlan(Scheduler::nanoTime));
             throw new MirachException(ErrorCode.TIMEOUT, "the disk of " + group.id() + " hangs", e);
         }
     }
@@ -203,7 +280,7 @@ public final class LayerReaper implements AutoCloseable {
         }
     }
 
-    private void pause(long nanos) throws InterruptedException {
+    private static void pause(ExecutorService thread, long nanos) throws InterruptedException {
         if (!thread.isShutdown()) {
             Scheduler.pause(nanos);
         }
@@ -212,12 +289,19 @@ public final class LayerReaper implements AutoCloseable {
         }
     }
 
-    /** Waits for the command under way. */
+    /** Waits for the commands under way. */
     @Override
     public void close() {
-        thread.shutdownNow();
+        List<ExecutorService> threads = new ArrayList<>(List.of(thread));
+        synchronized (this) {
+            dirs.values().forEach(dir -> threads.add(dir.thread));
+            threads.forEach(ExecutorService::shutdownNow);
+        }
+        long untilNanos = Scheduler.nanoTime() + TimeUnit.SECONDS.toNanos(END_SECONDS);
         try {
-            thread.awaitTermination(END_SECONDS, TimeUnit.SECONDS);
+            for (ExecutorService each : threads) {
+                each.awaitTermination(untilNanos - Scheduler.nanoTime(), TimeUnit.NANOSECONDS);
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -64,9 +64,10 @@ public record NodeConfig(
      * @param logBytes log kept per placement group for replicas that lag; 0 for a share of the disk
      * @param backfillBytesPerSecond how fast this node's replicas are brought up beyond the log; 0
      *     if that is not set, {@link Long#MAX_VALUE} without any limit
-     * @param scrubBytesPerSecond how fast this node's replicas are read to be verified
+     * @param scrubBytesPerSecond how fast the replicas on each disk are read to be verified; 0 for
+     *     a rate by the disk's size
      * @param mergeBytesPerSecond how fast this node, for the groups that it leads, has the blocks
-     *     of deleted snapshots merged and clones freed of their parents
+     *     of deleted snapshots merged and clones freed of their parents; 0 for a rate per disk
      * @param replaceAfter a node that stays away so long loses its replicas to others, by the word
      *     of the node that leads the meta group; zero: never
      * @param scrubEvery from one scrub of a placement group to the next, by the word of the node
@@ -84,14 +85,7 @@ public record NodeConfig(
         private static final Duration MIN_REPLACE_AFTER = Duration.ofSeconds(10);
         private static final Duration MIN_SCRUB_EVERY = Duration.ofSeconds(10);
         public static final Replication DEFAULT =
-                new Replication(
-                        32L << 20,
-                        0,
-                        0,
-                        32L << 20,
-                        16L << 20,
-                        Duration.ofMinutes(10),
-                        Duration.ofDays(7));
+                new Replication(32L << 20, 0, 0, 0, 0, Duration.ofMinutes(10), Duration.ofDays(7));
         private static final long MIN_LOG_BYTES = 16L << 20;
 
         public long backfillBytesPerSecondOr(long otherwise) {
@@ -104,8 +98,12 @@ public record NodeConfig(
             require(
                     backfillBytesPerSecond == 0 || backfillBytesPerSecond >= 1 << 20,
                     "limits.backfill-rate: at least 1MiB");
-            require(scrubBytesPerSecond >= 1 << 20, "limits.scrub-rate: at least 1MiB");
-            require(mergeBytesPerSecond >= 1 << 20, "limits.merge-rate: at least 1MiB");
+            require(
+                    scrubBytesPerSecond == 0 || scrubBytesPerSecond >= 1 << 20,
+                    "limits.scrub-rate: at least 1MiB");
+            require(
+                    mergeBytesPerSecond == 0 || mergeBytesPerSecond >= 1 << 20,
+                    "limits.merge-rate: at least 1MiB");
             require(
                     replaceAfter.isZero() || replaceAfter.compareTo(MIN_REPLACE_AFTER) >= 0,
                     "replace-after: at least 10s, or 0s for never");

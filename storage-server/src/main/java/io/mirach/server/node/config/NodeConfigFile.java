@@ -55,9 +55,10 @@ import org.jspecify.annotations.Nullable;
  *   raft-log: 256MiB                 # per placement group: log kept for replicas that lag; without
  *                                    #   it up to 256MiB, and 5 % of the disk over all groups
  *   backfill-rate: 1GiB              # per second: all copies to this node; or unlimited
- *   scrub-rate: 32MiB                # per second: what this node's replicas are verified by
+ *   scrub-rate: 32MiB                # per second and data dir; without it more on large disks
  *   merge-rate: 16MiB                # per second: blocks copied to merge deleted snapshots, and to
- *                                    #   free clones of their parents, in the groups it leads
+ *                                    #   free clones of their parents, in the groups it leads;
+ *                                    #   without it 16MiB for each data dir
  *   reclaim-rate: 32MiB              # per second and data dir: blocks moved to give the space of
  *                                    #   deleted ones back; as fast as it goes while room is scarce
  *   defragment-after: 1h             # an idle disk rewrites scattered data of this age; 0s: never
@@ -232,10 +233,19 @@ public final class NodeConfigFile {
                 size("limits.raft-queue", limits.raftQueue(), defaults.queueBytes()),
                 size("limits.raft-log", limits.raftLog(), defaults.logBytes()),
                 backfillRateOf(limits),
-                rate("limits.scrub-rate", limits.scrubRate(), defaults.scrubBytesPerSecond()),
-                rate("limits.merge-rate", limits.mergeRate(), defaults.mergeBytesPerSecond()),
+                rateIfSet("limits.scrub-rate", limits.scrubRate()),
+                rateIfSet("limits.merge-rate", limits.mergeRate()),
                 time("replace-after", content.replaceAfter(), defaults.replaceAfter()),
                 time("scrub-every", content.scrubEvery(), defaults.scrubEvery()));
+    }
+
+    /** 0 stands for a rate that is not set, so the file may not say it. */
+    private static long rateIfSet(String key, @Nullable String text) {
+        long rate = rate(key, text, 0);
+        if (rate == 0 && text != null) {
+            throw new IllegalArgumentException(key + ": at least 1MiB");
+        }
+        return rate;
     }
 
     private static long backfillRateOf(Limits limits) {

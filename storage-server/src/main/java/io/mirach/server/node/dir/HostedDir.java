@@ -271,8 +271,9 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
 
     private void digestOrdered(UUID groupId, DigestOrder order, Supplier<StateExport> state) {
         if (order.concerns(id)) {
+            var space = stores.freeSpace();
             around.digests()
-                    .begin(id, groupId, order, state.get(), stores.freeSpace()::gateForHolds);
+                    .begin(id, groupId, order, state.get(), space::gateForHolds, space.totalBytes());
         }
     }
 

@@ -50,6 +50,16 @@ class NodeConfigFileTest {
     }
 
     @Test
+    void scrubAndMergeRatesAreOptionalButNeverZero() throws IOException {
+        assertThat(read(GOOD).replication().scrubBytesPerSecond()).isZero();
+        assertThat(read(GOOD).replication().mergeBytesPerSecond()).isZero();
+        for (String key : new String[] {"scrub-rate", "merge-rate"}) {
+            assertThatThrownBy(() -> read(GOOD + "limits: {" + key + ": 0}"))
+                    .hasMessageContaining(key + ": at least 1MiB");
+        }
+    }
+
+    @Test
     void theBackfillRateIsOptionalAndCanBeLifted() throws IOException {
         assertThat(read(GOOD).replication().backfillBytesPerSecondOr(7)).isEqualTo(7);
         assertThat(
