@@ -86,10 +86,16 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     }
 
     private void use(ChunkStore current) {
-        current.whenUnreadable(() -> damageListener.recordsDamaged(groupId, "a compaction failed"));
         current.whenBlockDamaged(
                 e -> damageListener.damaged(groupId, e.layer(), e.block(), e.getMessage()));
         store = current;
+        current.whenUnreadable(
+                why -> {
+                    // A state that an import has replaced is still read until it is closed.
+                    if (store == current) {
+                        damageListener.recordsDamaged(groupId, why);
+                    }
+                });
         tables = GroupTables.of(current.tables());
         windows = new WindowCache(current, current.cacheCapacity(WINDOWS_KEPT));
         ExtentCache extents = new ExtentCache(current, current.cacheCapacity(EXTENTS_KEPT));
@@ -174,7 +180,6 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     /** Records that an entry needs cannot be read. What the others do now is not known here. */
     private StateDamagedException damaged(StoreException unreadable) {
         stopped = true;
-        damageListener.recordsDamaged(groupId, unreadable.getMessage());
         store.endCompactions();
         return new StateDamagedException("records cannot be read", unreadable);
     }
@@ -294,13 +299,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         CopyReceiver receiver;
         synchronized (applyLock) {
             stores.discardImport(groupId);
-            receiver =
-                    store.inPlace()
-                            .receive(
-                                    opening,
-                                    pageBytes,
-                                    syncs,
-                                    e -> damageListener.recordsDamaged(groupId, e.getMessage()));
+            receiver = store.inPlace().receive(opening, pageBytes, syncs);
         }
         store.checkpoint();
         return receiver;

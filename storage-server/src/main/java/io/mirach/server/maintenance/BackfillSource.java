@@ -284,9 +284,6 @@ final class BackfillSource {
             machine(group).damageListener().damaged(group, e.layer(), e.block(), e.getMessage());
             throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
         } catch (StoreException e) {
-            if (e.isUnreadable()) {
-                machine(group).damageListener().recordsDamaged(group, e.getMessage());
-            }
             throw new MirachException(ErrorCode.NOT_READY, e.getMessage(), e);
         }
     }

@@ -149,7 +149,6 @@ final class DigestJob {
             hash(allocator);
         } catch (StoreException e) {
             if (e.isCorruption()) {
-                damageListener.recordsDamaged(group, e.getMessage());
                 tell(
                         ReplicaDigest.State.DAMAGED,
                         "",

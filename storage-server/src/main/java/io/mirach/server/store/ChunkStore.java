@@ -475,8 +475,8 @@ public final class ChunkStore implements AutoCloseable {
     }
 
     /** See {@link ColumnFamily#whenUnreadable}. */
-    public void whenUnreadable(Runnable task) {
-        family.whenUnreadable(task);
+    public void whenUnreadable(Consumer<String> watcher) {
+        family.whenUnreadable(watcher);
     }
 
     /**

@@ -81,9 +81,8 @@ public final class InPlaceCopy implements CopyTarget {
     }
 
     /** See {@link CopyReceiver}. No entry is applied from now on. */
-    public CopyReceiver receive(
-            byte[] opening, int pageBytes, Executor syncs, Consumer<StoreException> unreadable) {
-        return new CopyReceiver(family, this, opening, pageBytes, syncs, unreadable);
+    public CopyReceiver receive(byte[] opening, int pageBytes, Executor syncs) {
+        return new CopyReceiver(family, this, opening, pageBytes, syncs);
     }
 
     /** Whether the blocks are not those of the applied position. */

@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatch;
 
@@ -142,8 +143,8 @@ public final class MetaStore implements AutoCloseable {
     }
 
     /** See {@link ColumnFamily#whenUnreadable}. */
-    public void whenUnreadable(Runnable task) {
-        family.whenUnreadable(task);
+    public void whenUnreadable(Consumer<String> watcher) {
+        family.whenUnreadable(watcher);
     }
 
     /** Closes this store, not the data dir. Waits for calls under way. Idempotent. */

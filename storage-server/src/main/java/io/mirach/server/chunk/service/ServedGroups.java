@@ -100,11 +100,6 @@ final class ServedGroups {
                 throw new MirachException(ErrorCode.BACK_PRESSURED, e.getMessage(), e);
             }
             LOG.error("{} cannot be read", group.id(), e);
-            if (e.isCorruption()) {
-                group.machine()
-                        .damageListener()
-                        .recordsDamaged(group.machine().groupId(), e.getMessage());
-            }
             group.stepAside();
             throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
         }

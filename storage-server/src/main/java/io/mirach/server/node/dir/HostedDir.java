@@ -249,6 +249,7 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
             if (!e.isUnreadable()) {
                 throw e;
             }
+            // A store that does not open has no watcher yet.
             around.repairs().of(id).recordsDamaged(groupId, e.getMessage());
             throw new StateDamagedException("its records cannot be read", e);
         }
@@ -257,11 +258,7 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
     private MetadataStateMachine openMeta() {
         MetaStore store = stores.metaStore(metaGroupId);
         try {
-            store.whenUnreadable(
-                    () ->
-                            around.repairs()
-                                    .of(id)
-                                    .recordsDamaged(metaGroupId, "a compaction failed"));
+            store.whenUnreadable(why -> around.repairs().of(id).recordsDamaged(metaGroupId, why));
             return new MetadataStateMachine(store, around.metaListener());
         } catch (RuntimeException e) {
             store.close();

@@ -216,7 +216,7 @@ public final class ChangeJournal {
                 });
     }
 
-    /** No scrub reads the journal, so its damage would stop copies for good. */
+    /** A copy must go on: this replica is rebuilt only once the others are up to date. */
     private static boolean unlessDamaged(
             RocksDB db,
             ColumnFamilyHandle handle,

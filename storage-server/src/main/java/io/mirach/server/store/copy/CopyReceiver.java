@@ -50,7 +50,6 @@ public final class CopyReceiver implements AutoCloseable {
     private final CopyTarget target;
     private final Opening opening;
     private final int pageBytes;
-    private final Consumer<StoreException> unreadable;
     private final ArrivingBlocks arriving;
     private final Queue<Request> inFlight = new ArrayDeque<>();
     private final Queue<DifferingExtent> differing = new ArrayDeque<>();
@@ -69,15 +68,9 @@ public final class CopyReceiver implements AutoCloseable {
      * @param opened see {@link CopySource#opening}
      * @param pageBytes of blocks in a page: 4 KiB to 1 MiB
      * @param syncs syncs a segment while the next is filled
-     * @param unreadable told if records here cannot be read
      */
     public CopyReceiver(
-            ColumnFamily family,
-            CopyTarget target,
-            byte[] opened,
-            int pageBytes,
-            Executor syncs,
-            Consumer<StoreException> unreadable) {
+            ColumnFamily family, CopyTarget target, byte[] opened, int pageBytes, Executor syncs) {
         if (pageBytes < Block.BYTES || pageBytes > CopyMessages.MAX_PAGE_BYTES) {
             throw new IllegalArgumentException("pages of " + pageBytes + " bytes");
         }
@@ -85,7 +78,6 @@ public final class CopyReceiver implements AutoCloseable {
         this.target = target;
         this.opening = Opening.decode(CopyMessages.verified(opened));
         this.pageBytes = pageBytes;
-        this.unreadable = unreadable;
         this.arriving = new ArrivingBlocks(target, pageBytes, syncs);
         CopyRecord progress = target.progress();
         if (opening.start().since() > progress.since()
@@ -213,9 +205,7 @@ public final class CopyReceiver implements AutoCloseable {
             }
         } catch (RuntimeException e) {
             close();
-            if (e instanceof StoreException failure && failure.isUnreadable()) {
-                unreadable.accept(failure);
-            } else if (e instanceof StoreException failure && failure.isFileFault()) {
+            if (e instanceof StoreException failure && failure.isFileFault()) {
                 family.writeFailed(failure);
             }
             throw e;

@@ -88,6 +88,16 @@ public final class BackgroundFailures implements AutoCloseable {
         fatal = fatal.or(() -> Optional.of(why));
     }
 
+    /** What a failed read is to throw. If it has met damage, its replica is told. */
+    StoreException ofRead(String family, String detail, RocksDBException cause) {
+        StoreException failure = StoreException.ofRead(detail, cause);
+        // A failed disk takes all of its replicas out of service, and may come back intact.
+        if (failure.isUnreadable() && fatal.isEmpty()) {
+            unreadable.report(family, failure.getMessage());
+        }
+        return failure;
+    }
+
     /** The store is open. */
     void judge(FailedJob job) {
         switch (job.kind()) {

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.rocksdb.ColumnFamilyHandle;
@@ -97,10 +98,11 @@ public final class ColumnFamily implements AutoCloseable {
 
     /**
      * Runs native reads while the handle is certainly open. What the disk cannot read is damage, as
-     * what fails its checksum is: other replicas have it.
+     * what fails its checksum is, and goes to {@link #whenUnreadable}. So work that reads a block's
+     * value catches that failure itself: one block is repaired without a rebuild.
      */
     public <T> T call(String what, NativeCall<T> work) {
-        return run(what, work, StoreException::ofRead);
+        return run(what, work, (detail, e) -> failures.ofRead(name, detail, e));
     }
 
     /**
@@ -392,11 +394,11 @@ public final class ColumnFamily implements AutoCloseable {
     }
 
     /**
-     * Runs {@code task} when a compaction meets what the disk cannot read; at once if one has. It
-     * must not block.
+     * Tells {@code watcher} why, whenever a {@link #call} or a compaction meets what the disk
+     * cannot read; at once if a compaction has. It runs on their threads, and must not block.
      */
-    public void whenUnreadable(Runnable task) {
-        unreadable.watch(name, task);
+    public void whenUnreadable(Consumer<String> watcher) {
+        unreadable.watch(name, watcher);
     }
 
     private void compact(RocksDB openDb, ColumnFamilyHandle openHandle, byte[] from, byte[] to)

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -30,7 +31,7 @@ public final class UnreadableFamilies {
 
     private final Path folder;
     private final Set<String> names = ConcurrentHashMap.newKeySet();
-    private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
+    private final Map<String, Consumer<String>> watchers = new ConcurrentHashMap<>();
     // Of all column families: RocksDB also compacts those that no group has open. Under this.
     private final Map<String, ColumnFamilyHandle> handles = new HashMap<>();
 
@@ -60,12 +61,20 @@ public final class UnreadableFamilies {
         }
     }
 
-    /** Runs {@code task} when a column family is among them, at least once. It must not block. */
-    void watch(String name, Runnable task) {
-        watchers.put(name, task);
+    /** See {@link ColumnFamily#whenUnreadable}. */
+    void watch(String name, Consumer<String> watcher) {
+        watchers.put(name, watcher);
         if (contains(name)) {
-            task.run();
+            watcher.accept("one of its files is damaged");
         }
+    }
+
+    /**
+     * Tells the watcher, and keeps nothing. After a bad cable, or with no other replica to rebuild
+     * from, a restart must bring the replica back as it was.
+     */
+    void report(String name, String why) {
+        watchers.getOrDefault(name, unwatched -> {}).accept(why);
     }
 
     void unwatch(String name) {
@@ -104,7 +113,7 @@ public final class UnreadableFamilies {
         if (names.add(name)) {
             LOG.error("A file of {} cannot be read: {}", name, why);
             keep(name);
-            watchers.getOrDefault(name, () -> {}).run();
+            report(name, why);
         }
         db.setOptions(
                 handle,

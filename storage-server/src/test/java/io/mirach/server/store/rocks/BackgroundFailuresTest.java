@@ -68,7 +68,7 @@ class BackgroundFailuresTest {
 
     private ChunkStore watched(UUID group) {
         ChunkStore store = stores.chunkStore(group);
-        store.whenUnreadable(() -> unreadable.add(group));
+        store.whenUnreadable(why -> unreadable.add(group));
         return store;
     }
 

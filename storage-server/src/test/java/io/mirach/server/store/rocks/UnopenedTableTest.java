@@ -62,7 +62,7 @@ class UnopenedTableTest {
     private void requireThatOnlyOneIsHurt() {
         stores = ChunkStores.open(dir, memory);
         try (ChunkStore well = stores.chunkStore(WELL)) {
-            well.whenUnreadable(() -> fail("it has no damage"));
+            well.whenUnreadable(why -> fail("it has no damage"));
             write(well);
             assertThat(well.durablePosition()).isEqualTo(TWICE);
         }
@@ -72,7 +72,7 @@ class UnopenedTableTest {
         stores = ChunkStores.open(dir, memory);
         try (ChunkStore fresh = stores.chunkStore(HURT);
                 ChunkStore well = stores.chunkStore(WELL)) {
-            fresh.whenUnreadable(() -> fail("it is new"));
+            fresh.whenUnreadable(why -> fail("it is new"));
             assertThat(fresh.durablePosition()).isEqualTo(LogPosition.NONE);
             assertThat(well.durablePosition()).isEqualTo(TWICE);
         }
