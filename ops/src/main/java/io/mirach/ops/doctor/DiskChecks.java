@@ -138,6 +138,13 @@ final class DiskChecks {
             return Check.DISK_SIZE.error(
                     dir, detail + "; writes stop below " + ByteSize.format(reserveBytes), remedy);
         }
+        if (freeBytes < reserveBytes) {
+            return Check.DISK_SIZE.warn(
+                    dir,
+                    detail + ", which is less than the reserve of " + ByteSize.format(reserveBytes),
+                    "do not downgrade until the reserve is free again: older releases stop writes"
+                            + " below it");
+        }
         if (!inUse && freeBytes < totalBytes / 100 * NEAR_FULL_PERCENT) {
             return Check.DISK_SIZE.warn(
                     dir, detail + ", which is less than " + NEAR_FULL_PERCENT + " %", remedy);
