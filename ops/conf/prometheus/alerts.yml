@@ -114,6 +114,15 @@ groups:
           summary: '{{ $labels.dir }} on {{ $labels.instance }} is full, and writes are refused'
           remedy: 'mirach df; see docs/recovery.md'
 
+      - alert: MirachWritesThrottled
+        # An average, since the ratio swings with garbage collection. A full disk has its own alert.
+        expr: (avg_over_time(mirach_dir_write_throttle_ratio[5m]) unless mirach_dir_room_is_low > 0) > 0.5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.dir }} on {{ $labels.instance }} holds writes back for garbage collection'
+          remedy: 'mirach status; see docs/health.md'
+
       - alert: MirachDiskSlow
         expr: mirach_dir_sync_seconds > 0.1
         for: 1m

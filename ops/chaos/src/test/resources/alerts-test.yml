@@ -167,6 +167,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'mirach_dir_write_throttle_ratio{job="mirach",instance="a",dir="/d"}', values: 0x9 0.9x4 0 0.9x9}
+      - {series: 'mirach_dir_write_throttle_ratio{job="mirach",instance="b",dir="/d"}', values: 0.4x25}
+      - {series: 'mirach_dir_write_throttle_ratio{job="mirach",instance="c",dir="/d"}', values: 1x25}
+      - {series: 'mirach_dir_room_is_low{job="mirach",instance="a",dir="/d"}', values: 0x25}
+      - {series: 'mirach_dir_room_is_low{job="mirach",instance="c",dir="/d"}', values: 1x25}
+    alert_rule_test:
+      - {alertname: MirachWritesThrottled, eval_time: 11m}
+      - alertname: MirachWritesThrottled
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mirach, instance: a, dir: /d}
+            exp_annotations: {summary: '/d on a holds writes back for garbage collection', remedy: 'mirach status; see docs/health.md'}
+
+  - interval: 1m
+    input_series:
       - {series: 'mirach_dir_sync_seconds{job="mirach",instance="a",dir="/d"}', values: 0.01x9 0.2x9}
       - {series: 'mirach_dir_sync_seconds{job="mirach",instance="b",dir="/d"}', values: 0.09x20}
     alert_rule_test:
