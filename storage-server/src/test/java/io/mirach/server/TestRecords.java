@@ -115,7 +115,8 @@ public final class TestRecords {
                 availableBytes,
                 room,
                 syncMs,
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                Optional.empty());
     }
 
     /** Ranks in which these disks are slow. */

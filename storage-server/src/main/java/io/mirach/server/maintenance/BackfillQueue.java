@@ -2,6 +2,7 @@ package io.mirach.server.maintenance;
 
 import io.mirach.raft.LogPosition;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
+import io.mirach.server.store.failure.FailingJobs;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -104,6 +105,7 @@ final class BackfillQueue {
     }
 
     private void sweep() {
+        FailingJobs.Job sweeping = dir.stores().failingJobs().job("deleting unused copies");
         try {
             Set<UUID> importing = dir.stores().importing();
             jobs.values()
@@ -113,9 +115,11 @@ final class BackfillQueue {
                                             ? !job.wasToldWithin(UNNEEDED_SECONDS)
                                                     && CopyBeside.discard(dir, job.group)
                                             : !job.wasToldWithin(SWEEP_SECONDS));
+            sweeping.succeeded();
         } catch (RuntimeException e) {
             // A task that throws is not run again.
             LOG.warn("an import that nobody needs is still in data dir {}", dir.dataDir(), e);
+            sweeping.failed(e);
         }
     }
 }

@@ -1,11 +1,13 @@
 package io.mirach.server.maintenance;
 
+import io.mirach.model.Proof;
 import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.DamageListener;
 import io.mirach.server.chunk.DigestOrder;
 import io.mirach.server.cluster.ReplicaDigest;
+import io.mirach.server.store.copy.OwnRecords;
 import io.mirach.server.store.copy.StateDigest;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.copy.StatePiece;
@@ -29,6 +31,7 @@ final class DigestJob {
     private static final int PAGE_BYTES = 1 << 20;
     // From here on, a group may write less than 8 MiB/s.
     private static final double HIGH_PRESSURE = 0.5;
+    private static final String JOB = "verification";
 
     final UUID group;
     final DigestOrder order;
@@ -39,6 +42,7 @@ final class DigestJob {
     private ReplicaDigest answer;
     // Confined to the thread that takes the steps.
     private final StateDigest digest = new StateDigest();
+    private final OwnRecords own;
     private Optional<StatePiece> piece = Optional.empty();
     private long heldSinceNanos = Scheduler.nanoTime();
     private long totalBlocks;
@@ -54,6 +58,7 @@ final class DigestJob {
         this.group = group;
         this.order = order;
         this.state = state;
+        this.own = new OwnRecords(state);
         this.gate = gate;
         this.damageListener = damageListener;
         this.answer =
@@ -144,7 +149,7 @@ final class DigestJob {
 
     /** Hashes a page, or ends the job. Blocks on the disk; returns the bytes that it read. */
     long step(ByteBufAllocator allocator) {
-        long before = digest.bytes();
+        long before = digest.bytes() + own.bytes();
         try {
             hash(allocator);
         } catch (StoreException e) {
@@ -157,11 +162,13 @@ final class DigestJob {
             }
             // Closed, or replaced by an imported state; or its disk fails.
             giveUp(String.valueOf(e.getMessage()));
+            state.job(JOB).failed(e);
         } catch (RuntimeException e) {
             LOG.error("group {} could not be hashed", group, e);
             giveUp(String.valueOf(e));
+            state.job(JOB).failed(e);
         }
-        return digest.bytes() - before;
+        return digest.bytes() + own.bytes() - before;
     }
 
     private void hash(ByteBufAllocator allocator) {
@@ -181,6 +188,15 @@ final class DigestJob {
             tell(ReplicaDigest.State.RUNNING, "", "", OptionalLong.empty());
             return;
         }
+        if (beginsScrub() && own.hasMore()) {
+            // That takes minutes in a large group, and the snapshot would hold the cleaner up.
+            state.close();
+            own.readPage();
+            return;
+        }
+        if (pages.nextExtent() == Proof.Cursor.END) {
+            state.job(JOB).succeeded();
+        }
         OptionalLong next =
                 order.piece().isPresent()
                         ? OptionalLong.of(pages.nextExtent())
@@ -191,6 +207,11 @@ final class DigestJob {
             String count = damagedBlocks == 1 ? "" : damagedBlocks + " blocks, the first of them: ";
             tell(ReplicaDigest.State.DAMAGED, digest.end(), count + firstDamage, next);
         }
+    }
+
+    /** A replica that is being certified has only just written its own records. */
+    private boolean beginsScrub() {
+        return !order.urgent() && order.piece().map(DigestPiece::fromExtent).orElse(0L) == 0;
     }
 
     private void damaged(DamagedBlockException found) {

@@ -19,6 +19,7 @@ import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.defrag.ChangedRegions;
 import io.mirach.server.store.defrag.Defragmenter;
 import io.mirach.server.store.failure.DamagedBlockException;
+import io.mirach.server.store.failure.FailingJobs;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.ChunkKeys;
@@ -477,6 +478,10 @@ public final class ChunkStore implements AutoCloseable {
     /** See {@link ColumnFamily#whenUnreadable}. */
     public void whenUnreadable(Consumer<String> watcher) {
         family.whenUnreadable(watcher);
+    }
+
+    public FailingJobs.Job job(String what) {
+        return family.job(what);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.mirach.server.store;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.copy.StateImport;
+import io.mirach.server.store.failure.FailingJobs;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.failure.StoreFailureListener;
 import io.mirach.server.store.read.RecordReader;
@@ -190,6 +191,10 @@ public final class ChunkStores implements AutoCloseable {
         return freeSpace;
     }
 
+    public FailingJobs failingJobs() {
+        return failures.jobs();
+    }
+
     public CleanerTotals cleaned() {
         return cleaner.totals();
     }
@@ -256,10 +261,7 @@ public final class ChunkStores implements AutoCloseable {
         return families.importing(groupId).isEmpty() ? Optional.empty() : importOf(groupId).whole();
     }
 
-    /**
-     * Where the state in use began, if it was imported or handed over; {@link LogPosition#NONE} if
-     * not.
-     */
+    /** Where the state in use began; {@link LogPosition#NONE} unless imported or handed over. */
     public synchronized LogPosition importedAt(UUID groupId) {
         return families.current(groupId).base();
     }

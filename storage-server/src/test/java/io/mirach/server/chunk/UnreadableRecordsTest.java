@@ -12,6 +12,7 @@ import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.copy.StateDigests;
 import io.mirach.server.store.copy.StateExport;
+import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,6 +97,33 @@ class UnreadableRecordsTest {
         try (StateExport state = replica.machine.export()) {
             return StateDigests.of(state);
         }
+    }
+
+    @Test
+    void aBackgroundReadMarksTheReplicaUntilItIsOpenedAgain() throws IOException {
+        spoilTables();
+        assertThatThrownBy(() -> replica.machine.store().warm(layer(VOLUMES / 2), 0, 16))
+                .isInstanceOf(StoreException.class);
+        assertThat(replica.damage.records).singleElement().asString().contains("get failed");
+
+        restoreTables();
+        replica.closeStores();
+        replica.openStores();
+        assertThat(digest(replica)).isEqualTo(digest(whole));
+        assertThat(replica.damage.records).hasSize(1);
+    }
+
+    @Test
+    void aStoreThatHasFailedOrIsClosedMarksNothing() throws IOException {
+        ChunkStore store = replica.machine.store();
+        spoilTables();
+        replica.stores().abandon(new IOException("pulled"));
+        assertThatThrownBy(() -> store.warm(layer(VOLUMES / 2), 0, 16))
+                .isInstanceOfSatisfying(
+                        StoreException.class, e -> assertThat(e.isUnreadable()).isTrue());
+        replica.closeStores();
+        assertThatThrownBy(store::tables).hasMessageContaining("after close");
+        assertThat(replica.damage.records).isEmpty();
     }
 
     @Test

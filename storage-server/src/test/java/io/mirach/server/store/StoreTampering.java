@@ -277,6 +277,34 @@ public final class StoreTampering {
         return records;
     }
 
+    /** Adds many records of a type, and flips a bit on disk in the key of one. */
+    public static void addRecordsAndFlipABit(Path dir, UUID group, byte type) throws IOException {
+        Random random = new Random(1);
+        List<byte[]> marks = Stream.generate(() -> new byte[32]).limit(3000).toList();
+        marks.forEach(random::nextBytes);
+        change(
+                dir,
+                group,
+                (db, handle) -> {
+                    for (int i = 0; i < marks.size(); i++) {
+                        ByteBuffer key = ByteBuffer.allocate(64);
+                        key.put(ChunkKeys.first(type)).putLong(1L << 40).putLong(i);
+                        db.put(handle, key.put(marks.get(i)).array(), new byte[1]);
+                    }
+                });
+        String wanted = new String(marks.get(2000), StandardCharsets.ISO_8859_1);
+        for (Path file : tables(dir, group)) {
+            byte[] bytes = Files.readAllBytes(file);
+            int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(wanted);
+            if (at >= 0) {
+                bytes[at] ^= 4;
+                Files.write(file, bytes);
+                return;
+            }
+        }
+        throw new AssertionError("the record is in no table");
+    }
+
     /** Adds what builds between releases noted of a large write. */
     static void addOldRun(Path dir, UUID group) {
         byte[] key = ChunkKeys.first(ChunkKeys.OLD_LOGGED_RUN);

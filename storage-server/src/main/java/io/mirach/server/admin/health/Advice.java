@@ -114,6 +114,8 @@ public final class Advice {
             case "REPLICA_NEEDS_BACKFILL", "REPLICA_LAGS" -> "it catches up by itself";
             case "NEAR_FULL" ->
                     "writes get slower as live data grows: discard, delete volumes or snapshots, or add disks";
+            case "WRITES_THROTTLED" -> "writes speed up by themselves as space is freed";
+            case "JOB_FAILING" -> "the job is retried by itself";
             case "FULL" ->
                     "writes go on by themselves once there is room: discard, delete volumes, or add"
                             + " a node";

@@ -78,6 +78,7 @@ final class HealthReport {
         new ReachHealth(seen, reasons).judge(nodes, gateways, groups);
         DfView df = reports.space().df();
         df.rows().forEach(this::judgeRoom);
+        new TroubleHealth(image, seen, reasons).judge();
         new ProbationHealth(image, seen, reasons).judge();
         reports.movedNodes().forEach(this::judgeMove);
         seen.disks()

@@ -9,6 +9,7 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.MergePlan;
 import io.mirach.server.store.ChunkStore;
+import io.mirach.server.store.failure.FailingJobs;
 import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.space.FreeSpace;
 import java.util.ArrayList;
@@ -174,15 +175,18 @@ public final class LayerReaper implements AutoCloseable {
             }
             MergePlan plan =
                     dir.plans.computeIfAbsent(group.id(), id -> new MergePlan(Scheduler::nanoTime));
+            FailingJobs.Job job = group.machine().store().job("merging of layers");
             try {
                 for (LayerId layer : plan.candidates(group.machine().tables())) {
                     any |= turn(dir, group, plan, layer);
                 }
+                job.succeeded();
             } catch (MirachException e) {
                 LOG.debug("{} merges no layers now", group.id(), e);
             } catch (RuntimeException e) {
                 // It is being closed or replaced; or its disk fails.
                 LOG.warn("{} cannot merge layers now: {}", group.id(), e.toString());
+                job.failed(e);
             }
             waiting.put(
                     group.machine().groupId(),

@@ -1,8 +1,10 @@
 package io.mirach.server.chunk.service;
 
+import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.StoredCount;
 import io.mirach.server.store.StoredShares;
+import io.mirach.server.store.failure.FailingJobs;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -75,12 +77,12 @@ public final class LiveBytes {
 
     private void step(
             ServedGroup group, long index, StoredCount count, Iterator<ServedGroup> left) {
+        FailingJobs.Job job = group.machine().store().job("counting the live data");
         group.readAside(() -> countOn(count))
                 .whenComplete(
                         (stepped, failure) -> {
                             if (failure != null) {
-                                // The group is being closed, or its disk fails, which those who
-                                // read and write report.
+                                job.failed(FutureFailure.cause(failure));
                                 LOG.debug(
                                         "cannot count what {} stores",
                                         group.machine().groupId(),
@@ -91,6 +93,7 @@ public final class LiveBytes {
                             long pauseNanos =
                                     Math.min(LONGEST_PAUSE_NANOS, PAUSE_FACTOR * stepped.nanos());
                             if (stepped.done()) {
+                                job.succeeded();
                                 long bytes =
                                         count.shares().values().stream()
                                                 .mapToLong(StoredShares::totalBytes)

@@ -163,6 +163,7 @@ public record NodeHeartbeat(
      *     been applied, if that is longer; 0 if there was none, or it is less
      * @param reservedBytes of its file system, neither used nor available; empty from releases
      *     below level 4
+     * @param trouble empty if there is none, and from releases below level 6
      */
     public record DirUsage(
             UUID dataDir,
@@ -173,7 +174,8 @@ public record NodeHeartbeat(
             long availableBytes,
             Room room,
             long syncMs,
-            OptionalLong reservedBytes) {
+            OptionalLong reservedBytes,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DirTrouble> trouble) {
         public DirUsage {
             Objects.requireNonNull(dataDir, "dataDir");
             Objects.requireNonNull(path, "path");

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
+import io.mirach.server.store.failure.FailingJobs;
 import io.mirach.server.store.space.Claim;
 import java.io.IOException;
 import java.util.Optional;
@@ -39,6 +40,7 @@ final class DirLife {
     private volatile DiskUsage.@Nullable Space space;
     // Guarded by this.
     private Optional<HostedDir> hosted = Optional.empty();
+    private final TroubleWatch trouble = new TroubleWatch();
     private boolean ended;
     private int stalledTicks;
 
@@ -106,11 +108,14 @@ final class DirLife {
     }
 
     private void measure(HostedDir dir) {
+        FailingJobs.Job job = dir.stores().failingJobs().job("measuring the used space");
         try {
             space = requireNonNull(usage).measure();
+            job.succeeded();
             growBallast(dir);
         } catch (IOException e) {
             LOG.warn("cannot measure {}: {}", disk.path(), e.toString());
+            job.failed(e);
         } finally {
             measuring.set(false);
         }
@@ -123,10 +128,13 @@ final class DirLife {
         if (bytes > ballast.bytes()
                 && NodeDir.idAt(disk.path()).equals(Optional.of(id))
                 && dir.stores().freeSpace().grant(Claim.ESSENTIAL, bytes - ballast.bytes())) {
+            FailingJobs.Job job = dir.stores().failingJobs().job("growing the ballast");
             try {
                 ballast.growTo(bytes);
+                job.succeeded();
             } catch (IOException e) {
                 LOG.warn("cannot grow the ballast of {}: {}", disk.path(), e.toString());
+                job.failed(e);
             }
             disk.look();
         }
@@ -158,7 +166,11 @@ final class DirLife {
                                         last.availableBytes(),
                                         dir.room(),
                                         dir.diskTime().toMillis(),
-                                        OptionalLong.of(last.reservedBytes())));
+                                        OptionalLong.of(last.reservedBytes()),
+                                        trouble.look(
+                                                dir.gate(),
+                                                dir.stores().failingJobs().lasting(),
+                                                Scheduler.nanoTime())));
     }
 
     /** Stops serving now, and closes in the background: without writing, if it has failed. */

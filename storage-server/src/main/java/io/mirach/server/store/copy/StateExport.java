@@ -2,6 +2,7 @@ package io.mirach.server.store.copy;
 
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.failure.DamagedBlockException;
+import io.mirach.server.store.failure.FailingJobs;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.ChunkKeys;
@@ -147,6 +148,15 @@ public final class StateExport implements AutoCloseable {
             entries.release();
             throw e;
         }
+    }
+
+    /** See {@link ColumnFamily#job}. */
+    public FailingJobs.Job job(String what) {
+        return family.job(what);
+    }
+
+    ColumnFamily family() {
+        return family;
     }
 
     List<Long> layers() {

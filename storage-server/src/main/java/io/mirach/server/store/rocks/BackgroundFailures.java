@@ -2,6 +2,7 @@ package io.mirach.server.store.rocks;
 
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.DurableFiles;
+import io.mirach.server.store.failure.FailingJobs;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.failure.StoreFailureListener;
 import io.mirach.server.store.space.FreeSpace;
@@ -36,6 +37,7 @@ public final class BackgroundFailures implements AutoCloseable {
     // RocksDB counts a failure just before it logs it. A disk that fails takes no log either.
     private static final long CAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final String PROBE = "probe";
+    private static final String COMPACTION = "compaction";
 
     private final RocksDB db;
     private final Path dir;
@@ -45,6 +47,7 @@ public final class BackgroundFailures implements AutoCloseable {
     private final UnreadableFamilies unreadable;
     private final StoreFailureListener listener;
     private final ScheduledExecutorService executor;
+    private final FailingJobs jobs = new FailingJobs(Scheduler::nanoTime);
     private volatile Optional<StoreException> fatal = Optional.empty();
     // Under this.
     private long judged;
@@ -69,6 +72,11 @@ public final class BackgroundFailures implements AutoCloseable {
         this.executor = Scheduler.timer("store-watch-" + dir.getFileName());
         executor.scheduleWithFixedDelay(
                 this::look, INTERVAL_MS, INTERVAL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Where all background jobs of the data dir report. */
+    public FailingJobs jobs() {
+        return jobs;
     }
 
     /** Why the store takes no more writes, if it does not. */
@@ -102,10 +110,10 @@ public final class BackgroundFailures implements AutoCloseable {
     void judge(FailedJob job) {
         switch (job.kind()) {
             case UNREADABLE -> quarantine(job.compacted().orElseThrow(), job.error());
-            case SHORTAGE ->
-                    LOG.warn(
-                            "A compaction ran out of space, descriptors or memory: {}",
-                            job.error());
+            case SHORTAGE -> {
+                LOG.warn("A compaction ran out of space, descriptors or memory: {}", job.error());
+                jobs.job(COMPACTION).failed(job.error());
+            }
             case FATAL -> fail(new StoreException("RocksDB cannot write: " + job.error()));
         }
     }
@@ -138,11 +146,11 @@ public final class BackgroundFailures implements AutoCloseable {
 
     private void judgeUpTo(long counted) throws RocksDBException {
         long now = Scheduler.nanoTime();
-        Map<Long, FailedJob> jobs = loggedJobs();
-        while (judged < counted && jobs.containsKey(judged + 1)) {
+        Map<Long, FailedJob> logged = loggedJobs();
+        while (judged < counted && logged.containsKey(judged + 1)) {
             judged++;
             unexplainedSinceNanos = OptionalLong.empty();
-            judge(jobs.get(judged));
+            judge(logged.get(judged));
         }
         if (judged == counted) {
             return;
@@ -161,6 +169,7 @@ public final class BackgroundFailures implements AutoCloseable {
         if (freeSpace.isLow()
                 && db.getAggregatedLongProperty("rocksdb.num-immutable-mem-table") == 0) {
             LOG.warn("A compaction failed in {}, which is full", dir);
+            jobs.job(COMPACTION).failed("the disk is full");
             return;
         }
         // The operator is to read what the disk says, to a write or to a read.

@@ -1,6 +1,7 @@
 package io.mirach.server.store.rocks;
 
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.store.failure.FailingJobs;
 import io.mirach.server.store.failure.StoreException;
 import java.util.HashMap;
 import java.util.List;
@@ -399,6 +400,11 @@ public final class ColumnFamily implements AutoCloseable {
      */
     public void whenUnreadable(Consumer<String> watcher) {
         unreadable.watch(name, watcher);
+    }
+
+    /** A background job on this column family, such as "cleaning", until it is closing. */
+    public FailingJobs.Job job(String what) {
+        return failures.jobs().job(what + " of " + name, this::isClosing);
     }
 
     private void compact(RocksDB openDb, ColumnFamilyHandle openHandle, byte[] from, byte[] to)

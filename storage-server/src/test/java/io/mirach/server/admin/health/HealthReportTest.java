@@ -8,8 +8,10 @@ import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
+import io.mirach.protocol.JsonBody;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.TestRecords;
+import io.mirach.server.cluster.observation.DirTrouble;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.MetaFixtures;
@@ -17,6 +19,7 @@ import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.ManySnapshots;
 import io.mirach.server.store.space.Room;
+import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +54,56 @@ class HealthReportTest extends HeardCluster {
                 90L << 30,
                 Room.AMPLE,
                 syncMs);
+    }
+
+    /** The second node's disk, as it arrives over the wire. */
+    private void heardOf(OptionalLong throttledTo, DirTrouble.FailingJob... jobs) {
+        NodeHeartbeat.DirUsage well = speed(2, 2);
+        NodeHeartbeat.DirUsage sent =
+                new NodeHeartbeat.DirUsage(
+                        well.dataDir(),
+                        well.path(),
+                        well.capacityBytes(),
+                        well.usedBytes(),
+                        well.logBytes(),
+                        well.availableBytes(),
+                        well.room(),
+                        well.syncMs(),
+                        well.reservedBytes(),
+                        Optional.of(new DirTrouble(throttledTo, List.of(jobs))));
+        heard(1, 0, false, List.of(overTheWire(speed(1, 2))));
+        heard(2, 0, false, List.of(overTheWire(sent)));
+        heard(3, 0, false);
+    }
+
+    private static NodeHeartbeat.DirUsage overTheWire(NodeHeartbeat.DirUsage sent) {
+        return JsonBody.decode(
+                JsonBody.encode(sent, ByteBufAllocator.DEFAULT), NodeHeartbeat.DirUsage.class);
+    }
+
+    @Test
+    void diskThatHoldsWritesBackIsNamedWithItsRate() {
+        heardOf(OptionalLong.of(8 << 20));
+        assertThat(texts(status()))
+                .singleElement()
+                .asString()
+                .startsWith("WRITES_THROTTLED: /2 on node node-2 holds writes back")
+                .endsWith("each of its PGs may write 8 MiB/s");
+
+        heardOf(OptionalLong.of(0));
+        assertThat(texts(status())).singleElement().asString().endsWith("its PGs wait");
+
+        nowNanos += TimeUnit.SECONDS.toNanos(20);
+        assertThat(texts(status())).noneMatch(text -> text.startsWith("WRITES_THROTTLED"));
+    }
+
+    @Test
+    void jobThatKeepsFailingIsNamedWithItsDiskAndError() {
+        heardOf(OptionalLong.empty(), new DirTrouble.FailingJob("cleaning of a", "EIO", 40_000));
+        assertThat(texts(status()))
+                .containsExactly(
+                        "JOB_FAILING: /2 on node node-2: cleaning of a has been failing for 40 s:"
+                                + " EIO");
     }
 
     @Test

@@ -148,7 +148,8 @@ class SingleDisksTest {
                                 CAPACITY - bytes,
                                 Room.AMPLE,
                                 0,
-                                OptionalLong.of(RESERVED)));
+                                OptionalLong.of(RESERVED),
+                                Optional.empty()));
                 report(dir.id(), image().metaGroupId(), image().metaReplicas(), replicas);
                 image().placementGroups()
                         .values()
