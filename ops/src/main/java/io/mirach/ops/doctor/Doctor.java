@@ -27,10 +27,7 @@ public final class Doctor {
         List<Finding> limits =
                 new ArrayList<>(Limits.of("mirach-node", Programs::systemd).checkNode(dirs, 0));
         limits.addAll(AsyncIo.ofDefaults(dirs).check(AsyncIo.SETTINGS, runs));
-        return before(
-                limits,
-                OwnPorts.check(listen, runs),
-                Peer.ofContacts(contacts, true));
+        return before(limits, OwnPorts.check(listen, runs), Peer.ofContacts(contacts, true));
     }
 
     /** The same for a planned gateway, which will listen on the given TCP addresses. */

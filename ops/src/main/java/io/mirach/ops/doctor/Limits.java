@@ -88,8 +88,7 @@ record Limits(String service, Limit memory, Limit descriptors) {
      */
     List<Finding> checkNode(int dataDirs, long configuredCacheBytes) {
         return List.of(
-                checkMemory(
-                        StoreMemory.leastNodeBytes(dataDirs) + configuredCacheBytes, 256 * MIB),
+                checkMemory(StoreMemory.leastNodeBytes(dataDirs) + configuredCacheBytes, 256 * MIB),
                 checkDescriptors());
     }
 

@@ -67,7 +67,6 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -357,14 +356,8 @@ public final class ChunkStore implements AutoCloseable {
         return records.windows(volume, epoch);
     }
 
-    /** How many range deletions its flushed files have. */
-    long flushedRangeDeletions() {
-        return family.call(
-                "properties",
-                (db, handle) ->
-                        db.getPropertiesOfAllTables(handle).values().stream()
-                                .mapToLong(TableProperties::getNumRangeDeletions)
-                                .sum());
+    ColumnFamily family() {
+        return family;
     }
 
     /**

@@ -6,6 +6,7 @@ import io.mirach.server.store.space.TestDisks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import org.rocksdb.TableProperties;
 
 /** Small stores for tests. */
 public final class StoreConfigs {
@@ -44,7 +45,13 @@ public final class StoreConfigs {
 
     /** How many range deletions lie in what was flushed. */
     public static long rangeDeletions(ChunkStore store) {
-        return store.flushedRangeDeletions();
+        return store
+                .family()
+                .call("properties", (db, handle) -> db.getPropertiesOfAllTables(handle))
+                .values()
+                .stream()
+                .mapToLong(TableProperties::getNumRangeDeletions)
+                .sum();
     }
 
     public static GarbageCollection garbage(ChunkStore store) {

@@ -100,8 +100,8 @@ public final class LayerReaper implements AutoCloseable {
     private final ExecutorService thread = Scheduler.timer("mirach-merge");
 
     /**
-     * @param bytesPerSecond of blocks that are copied, over all groups that this node leads; 0
-     *     for a default rate on each data dir
+     * @param bytesPerSecond of blocks that are copied, over all groups that this node leads; 0 for
+     *     a default rate on each data dir
      */
     public LayerReaper(ChunkService chunks, long bytesPerSecond) {
         this.chunks = chunks;

@@ -270,7 +270,13 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
         if (order.concerns(id)) {
             var space = stores.freeSpace();
             around.digests()
-                    .begin(id, groupId, order, state.get(), space::gateForHolds, space.totalBytes());
+                    .begin(
+                            id,
+                            groupId,
+                            order,
+                            state.get(),
+                            space::gateForHolds,
+                            space.totalBytes());
         }
     }
 

@@ -79,6 +79,7 @@ public final class Defragmenter implements IdleRewrites.Steps {
             rest = Optional.empty();
             if (!family.isClosing()) {
                 LOG.warn("A part of {} cannot be defragmented", family.name(), e);
+                family.job("defragmentation").failed(e);
             }
         }
         return new Work(step.scannedBytes, step.movedBytes);

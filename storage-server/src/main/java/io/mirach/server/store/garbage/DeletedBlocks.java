@@ -115,6 +115,9 @@ public final class DeletedBlocks implements AutoCloseable {
                 segments.cleanDiskForWriters();
             }
             pause = worked ? Duration.ZERO : INTERVAL;
+        } catch (RuntimeException e) {
+            family.job("compaction of blob files").failed(e);
+            throw e;
         } finally {
             submit(this::collect, pause);
         }

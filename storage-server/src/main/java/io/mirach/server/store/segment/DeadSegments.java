@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class DeadSegments {
     private static final Logger LOG = LoggerFactory.getLogger(DeadSegments.class);
+    private static final String JOB = "deletion of segments";
     // A pass may leave 16,384, and a checkpoint must not wait for all.
     private static final int DELETED_AT_ONCE = 256;
 
@@ -99,8 +100,10 @@ final class DeadSegments {
             segments.delete(unused, !disk.freeSpace().isScarce());
         } catch (IOException e) {
             LOG.warn("Segments {} of {} cannot be deleted yet", unused, family.name(), e);
+            family.job(JOB).failed(e);
             return false;
         }
+        family.job(JOB).succeeded();
         disk.freeSpace().measure();
         forget(unused);
         return true;

@@ -31,6 +31,7 @@ public final class SegmentCleaner {
     public static final long MOVED_BYTES_PER_ROUND = 16 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentCleaner.class);
+    private static final String JOB = "garbage collection";
     // A write buffer grows in steps of 1 MiB, and the flush after a move must still be granted.
     private static final long BUFFER_GROWTH_BYTES = 2 << 20;
     private static final int SPARED_SURVEYS = 16;
@@ -175,6 +176,7 @@ public final class SegmentCleaner {
         } catch (RuntimeException e) {
             if (!family.isClosing()) {
                 LOG.warn("The segments of {} cannot be cleaned now", family.name(), e);
+                family.job(JOB).failed(e);
             }
         }
         pass.ifPresent(
@@ -422,7 +424,10 @@ public final class SegmentCleaner {
                     "{} segments of {} stay, since they count blocks that were not found",
                     outcome.miscounted().size(),
                     family.name());
+            family.job(JOB).failed("segments count blocks that were not found");
             liveBlocks.doubt();
+        } else {
+            family.job(JOB).succeeded();
         }
         lastScannedRecords = Math.max(lastScannedRecords / 2, ended.scannedRecords());
         disk.totals().passes().increment();

@@ -115,6 +115,7 @@ final class Surveyor {
             forgetIfGone(segment);
         } catch (IOException e) {
             LOG.warn("Segment {} of {} cannot be looked at", segment, family.name(), e);
+            family.job("survey of segments").failed(e);
             spared.add(segment);
         }
         segments.liveBlocks().closed(segment, file);
