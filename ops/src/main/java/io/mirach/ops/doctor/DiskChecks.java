@@ -136,7 +136,7 @@ final class DiskChecks {
                         Math.max(MIN_RESERVE_BYTES, FreeSpace.leastReserveBytes(totalBytes)));
         if (freeBytes < (inUse ? reserveBytes / 2 : reserveBytes)) {
             return Check.DISK_SIZE.error(
-                    dir, detail + "; writes stop below " + ByteSize.format(reserveBytes), remedy);
+                    dir, detail + "; the reserve is " + ByteSize.format(reserveBytes), remedy);
         }
         if (freeBytes < reserveBytes) {
             return Check.DISK_SIZE.warn(

@@ -69,7 +69,9 @@ class RecordPrefetchTest {
     void aMergeStepHasItsStripesFetchedInBothLayers() {
         LayerId upper = new LayerId(200);
         replica.apply(Commands.seal(Commands.HEAD, upper, 100));
-        prefetch.timed(() -> nanos.addAndGet(RecordPrefetch.SLOW_NANOS));
+        readNanos = RecordPrefetch.DISK_NANOS;
+        append(RecordPrefetch.ENTRIES_PER_PROBE);
+        fetched.clear();
         var merge = new ChunkCommand.MergeLayers(Commands.HEAD, upper, Kind.UP, 7, 64);
         var late = new ChunkCommand.CopyParents(new LayerId(999), 0, 64);
         var flatten = new ChunkCommand.CopyParents(upper, 1, 64);

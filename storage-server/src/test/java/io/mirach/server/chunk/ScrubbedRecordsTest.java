@@ -57,14 +57,15 @@ class ScrubbedRecordsTest {
                 new Digests(
                         (dir, group) -> OptionalLong.of(0),
                         dir -> replica.damage,
-                        new Digests.Pace(FAST, FAST),
+                        new Digests.Pace(FAST, FAST, Duration.ofMinutes(1)),
                         ByteBufAllocator.DEFAULT)) {
             digests.begin(
                     Replica.DIR,
                     Replica.GROUP,
                     new DigestOrder(1, only, Optional.of(new DigestPiece(1, 0, 100))),
                     replica.machine.export(),
-                    () -> WriteGate.OPEN);
+                    () -> WriteGate.OPEN,
+                    1L << 30);
             ReplicaDigest.Query query = new ReplicaDigest.Query(Replica.DIR, Replica.GROUP, 1);
             return await().atMost(Duration.ofSeconds(30))
                     .until(

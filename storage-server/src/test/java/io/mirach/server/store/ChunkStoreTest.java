@@ -99,7 +99,9 @@ class ChunkStoreTest {
             }
         }
         await().untilAsserted(
-                        () -> assertThat(store.flushedRangeDeletions()).isBetween(900L, 1100L));
+                        () ->
+                                assertThat(StoreConfigs.rangeDeletions(store))
+                                        .isBetween(900L, 1100L));
     }
 
     @Test
