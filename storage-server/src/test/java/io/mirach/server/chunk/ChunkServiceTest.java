@@ -48,12 +48,14 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -289,6 +291,32 @@ class ChunkServiceTest {
         WriteRequest next = Commands.writeRequest(Commands.identity(0, 2), 0, large, true);
         assertThat(failure(service.write(next))).isEqualTo(ErrorCode.BACK_PRESSURED);
         await(service.write(anyWrite(3)));
+    }
+
+    @Test
+    void atALowRateLargeWritesDoNotTakeEveryTurnFromALargerOne() {
+        served.peerRoom.heard(new UUID(7, 1), Set.of(Replica.GROUP), WriteGate.slowedBy(1));
+        AtomicInteger next = new AtomicInteger(1);
+        assertThat(isTaken(next, 9)).isTrue();
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(5))
+                .pollInSameThread()
+                .until(
+                        () -> {
+                            if (isTaken(next, 16)) {
+                                return true;
+                            }
+                            isTaken(next, 9);
+                            return false;
+                        });
+    }
+
+    private boolean isTaken(AtomicInteger next, int blocks) {
+        byte[] data = new byte[blocks * 4096];
+        var write = Commands.writeRequest(Commands.identity(0, next.get()), 0, data, true);
+        boolean taken = await(service.write(write).handle((done, failure) -> failure == null));
+        next.addAndGet(taken ? 1 : 0);
+        return taken;
     }
 
     @Test
