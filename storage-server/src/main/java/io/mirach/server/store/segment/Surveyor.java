@@ -94,11 +94,17 @@ final class Surveyor {
                                 survey.addCandidate(segment, live, blocks, ageBytes / garbageBytes);
                             }
                         });
-        hasSeenAll |= looks <= LOOKS_PER_SURVEY;
+        hasSeenAll |= looks < LOOKS_PER_SURVEY;
     }
 
     private int guess(long segment) {
-        return ++looks <= LOOKS_PER_SURVEY ? lookAt(segment) : UNSEEN_FILE;
+        if (looks == LOOKS_PER_SURVEY) {
+            return UNSEEN_FILE;
+        }
+        int file = lookAt(segment);
+        // The log's come again in each survey. Those behind them would be guessed for ever.
+        looks += file == ClosedFile.UNKNOWN ? 0 : 1;
+        return file;
     }
 
     /** Returns its {@link ClosedFile}; UNKNOWN if the segment cannot be cleaned now. */

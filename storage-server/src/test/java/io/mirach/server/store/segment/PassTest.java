@@ -210,6 +210,23 @@ class PassTest {
         assertThat(group.segments.keep(logged(2))).isTrue();
     }
 
+    @Test
+    void theSegmentsOfAVeryLongLogDoNotKeepTheCleanerBusy() throws Exception {
+        // More than one survey looks at.
+        int count = 4200;
+        group = new CleanedGroup(dir, count, 1, true);
+        Path log = Files.createDirectory(dir.resolve("log"));
+        for (int segment = 0; segment < count - 1; segment++) {
+            Files.createLink(log.resolve("log_" + segment), group.file(segment));
+        }
+        for (int rounds = 0; group.cleaner.beginPass(candidates(), STEP_BYTES, 0); rounds++) {
+            assertThat(rounds).isLessThan(5);
+            finish();
+        }
+        group.checkpoint();
+        assertThat(group.file(count - 1)).doesNotExist();
+    }
+
     private static LogSegment logged(long number) {
         return new LogSegment() {
             @Override
