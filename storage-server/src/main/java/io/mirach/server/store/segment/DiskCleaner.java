@@ -209,8 +209,9 @@ public final class DiskCleaner {
         return passing().flatMap(SegmentCleaner::pass);
     }
 
+    /** Flattening may give a pass far more blocks than it has counted. Its end is unknown then. */
     private static boolean isNearItsEnd(Pass pass) {
-        return pass.leftBytes() <= MOVED_BYTES_PER_ROUND;
+        return Math.abs(pass.liveBytes() - pass.movedBytes()) <= MOVED_BYTES_PER_ROUND;
     }
 
     /** Takes a step of the pass under way, if there is one. Returns whether there was. */

@@ -1,5 +1,6 @@
 package io.mirach.server.store.segment;
 
+import static io.mirach.server.store.segment.CleanedGroup.LAYER;
 import static io.mirach.server.store.segment.CleanedGroup.MIB;
 import static io.mirach.server.store.segment.CleanedGroup.RESERVE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -86,6 +88,36 @@ class LongPassTest {
         assertThat(beforeTheFirstEnd()).hasSize(2);
         assertThat(rounds.get(1).gate).isEqualTo(WriteGate.WAIT);
         assertThat(rounds.get(1).victims).isLessThan(SEGMENTS / 8);
+    }
+
+    @Test
+    void aPassEndsWithTheRoomThoughClonesHaveMultipliedItsBlocks() {
+        cleanWith(
+                WAIT_BYTES + 300 * MIB,
+                () -> {
+                    if (rounds.size() == 1) {
+                        LongStream.rangeClosed(1, 4).forEach(n -> flattenInto(LAYER + n));
+                    }
+                    group.freeBytes -= 64 * MIB;
+                });
+        int victims = rounds.get(0).victims;
+        assertThat(beforeTheFirstEnd())
+                .filteredOn(round -> round.victims == victims)
+                .allMatch(round -> round.gate.admitsWrites());
+    }
+
+    /** Only the blocks in victims matter. */
+    private void flattenInto(long clone) {
+        Pass pass = group.cleaner.pass().orElseThrow();
+        group.commit(
+                () -> {
+                    for (long block = 0; block < SEGMENTS * LIVE; block++) {
+                        if (pass.isVictim(block % SEGMENTS)) {
+                            group.stripes.setPlace(clone, block, group.stripes.place(LAYER, block));
+                            group.stripes.shares(clone, block, block % SEGMENTS);
+                        }
+                    }
+                });
     }
 
     @Test
