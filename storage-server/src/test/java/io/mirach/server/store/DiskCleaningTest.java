@@ -136,11 +136,10 @@ class DiskCleaningTest {
         List<File> held = segments(0);
         File worse = segments(1).get(0);
         try (StateExport unused = group.export()) {
-            leave(14 * MIB);
+            leave(11 * MIB);
             until(() -> !worse.exists());
             assertThat(segments(0)).hasSameElementsAs(held);
-            assertThat(gate().isSlowed()).isTrue();
-            assertThat(stores.freeSpace().gateForHolds()).isEqualTo(WriteGate.WAIT);
+            assertThat(gate()).isEqualTo(WriteGate.WAIT);
         }
         until(() -> gate() == WriteGate.OPEN);
     }

@@ -270,13 +270,7 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
         if (order.concerns(id)) {
             var space = stores.freeSpace();
             around.digests()
-                    .begin(
-                            id,
-                            groupId,
-                            order,
-                            state.get(),
-                            space::gateForHolds,
-                            space.totalBytes());
+                    .begin(id, groupId, order, state.get(), space::gate, space.totalBytes());
         }
     }
 
@@ -335,7 +329,7 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
             WriteGate gate = stores.freeSpace().gate();
             return gate.isFull() && mergesFit ? WriteGate.MERGES_ONLY : gate;
         }
-        return isSpaceLow() ? WriteGate.FULL : WriteGate.OPEN;
+        return stores.freeSpace().gate().admitsWrites() ? WriteGate.OPEN : WriteGate.FULL;
     }
 
     // ---- Backfills.Dir ----

@@ -62,8 +62,8 @@ final class Surveyor {
     /** Adds all segments but the victims of a pass. */
     void addTo(Survey survey, LongPredicate isVictim) {
         boolean isLow = freeSpace.isLow();
-        // A copy holds the state for each page. Such brief holds only count in the reserve.
-        long heldBefore = isLow ? Long.MAX_VALUE : surveyedSequence;
+        // A copy holds the state for each page. Such brief holds only count while writers wait.
+        long heldBefore = freeSpace.gate().admitsWrites() ? surveyedSequence : Long.MAX_VALUE;
         surveyedSequence = family.sequence() + 1;
         long writtenBytes = freeSpace.writtenBytes();
         double garbageBytes = freeSpace.garbage().freeableBytes() + 1.0;

@@ -112,11 +112,6 @@ public final class FreeSpace implements AutoCloseable {
         return gate;
     }
 
-    /** The gate for work that keeps segments from being deleted: it must end at the reserve. */
-    public WriteGate gateForHolds() {
-        return isLow() ? gate.orStricter(WriteGate.WAIT) : gate;
-    }
-
     /** Whether the reserve is reached. Writes then go on only while cleaning can help. */
     public boolean isLow() {
         return room == Room.LOW;
@@ -315,7 +310,9 @@ public final class FreeSpace implements AutoCloseable {
         boolean hasJustFilled = gate.isFull() && fullIntervals < REFUSING_INTERVALS;
         RoomLimits inForce = hasJustFilled ? limits : limits.reachable(nowUsableBytes, expected);
         Room now = inForce.judge(nowUsableBytes, room);
-        gate = inForce.gate(nowUsableBytes, returningBytes + movedBytes, now, expected, before);
+        // A cleaner that has stalled is no reason to refuse writes while there is room for them.
+        Garbage awaited = roomBytes() > 0 ? returning() : expected;
+        gate = inForce.gate(nowUsableBytes, returningBytes + movedBytes, now, awaited, before);
         room = now;
         if (before.admitsWrites() && !gate.admitsWrites()) {
             LOG.error(

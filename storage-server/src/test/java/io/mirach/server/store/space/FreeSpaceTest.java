@@ -128,6 +128,17 @@ class FreeSpaceTest {
     }
 
     @Test
+    void aStalledCleanerRefusesNoWriteWhileThereIsRoom() {
+        space.expect(new Garbage(0, 100 * MIB), 0);
+        measure(200);
+        IntStream.range(0, FreeSpace.PATIENT_INTERVALS).forEach(i -> space.endInterval());
+        measure(200);
+        assertThat(space.gate().isSlowed()).isTrue();
+        measure(191);
+        assertThat(space.gate()).isEqualTo(WriteGate.FULL);
+    }
+
+    @Test
     void writersWaitForLongWorkThatAdvances() {
         space.expect(new Garbage(0, 100 * MIB), 0);
         for (int step = 0; step < 3; step++) {
