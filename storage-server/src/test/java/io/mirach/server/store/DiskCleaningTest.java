@@ -131,7 +131,7 @@ class DiskCleaningTest {
     @Test
     void nothingIsMovedIntoTheReserveWhileAnExportHoldsTheSource() {
         ChunkStore group = group(0);
-        fill(group, 8, block -> block % 2 == 0);
+        fill(group, 12, block -> block % 2 == 0);
         fill(group(1), 1, block -> block % 4 != 0);
         List<File> held = segments(0);
         File worse = segments(1).get(0);

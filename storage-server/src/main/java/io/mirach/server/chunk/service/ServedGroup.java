@@ -21,7 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,8 +35,6 @@ final class ServedGroup {
     /** A backfill may slow writes, but none may wait or be refused for longer. */
     static final long LONGEST_BRAKED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private record Turn(long nanos, int bytes) {}
-
     private final ServedDir dir;
     private final PlacementGroupId id;
     private final ReplicatedLog<ChunkReply> log;
@@ -46,8 +43,9 @@ final class ServedGroup {
     private final AtomicLong bytesInFlight = new AtomicLong();
     private final Map<LayerId, CompletableFuture<Void>> seals = new ConcurrentHashMap<>();
     private final AtomicBoolean steppingAside = new AtomicBoolean();
-    private final AtomicReference<Turn> lastLarge =
-            new AtomicReference<>(new Turn(Scheduler.nanoTime(), 0));
+    // Of the last write that was too large for the throttle. Both under this.
+    private long largeNanos = Scheduler.nanoTime();
+    private int largeBytes;
     private volatile boolean throttled;
     // The first and the last of a series of refusals. A race only shifts its start.
     private volatile long firstRefusedNanos;
@@ -103,11 +101,14 @@ final class ServedGroup {
      * The log pauses for a second at most, so writes that take longer are spaced here. The pause
      * follows a write: if it went before, smaller ones would take every turn.
      */
-    private boolean isTurnOfLarge(int bytes, long bytesPerSecond) {
+    private synchronized boolean isTurnOfLarge(int bytes, long bytesPerSecond) {
         long now = Scheduler.nanoTime();
-        Turn last = lastLarge.get();
-        return now - last.nanos >= TimeUnit.SECONDS.toNanos(last.bytes) / bytesPerSecond
-                && lastLarge.compareAndSet(last, new Turn(now, bytes));
+        if (now - largeNanos < TimeUnit.SECONDS.toNanos(largeBytes) / bytesPerSecond) {
+            return false;
+        }
+        largeNanos = now;
+        largeBytes = bytes;
+        return true;
     }
 
     /** Takes ownership of a command and logs it; fails with MirachException. */
