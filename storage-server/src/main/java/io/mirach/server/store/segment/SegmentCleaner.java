@@ -35,13 +35,16 @@ public final class SegmentCleaner {
     // A write buffer grows in steps of 1 MiB, and the flush after a move must still be granted.
     private static final long BUFFER_GROWTH_BYTES = 2 << 20;
     private static final int SPARED_SURVEYS = 16;
+    // Each is a seek in the index, which would hold up a cleaner that writers need.
+    private static final int LISTED_PER_SURVEY = 64;
     private static final int SURVEYED_SEGMENTS_PER_SECOND = 16 << 10;
     // Of the group. More victims mean fewer rewritten records, but fuller victims.
     private static final int PASS_PART = 8;
     // Each may name 2,048 stripes, which are all in memory.
     private static final int MAX_VICTIMS_BY_RUNS = 64;
     private static final int SAMPLED_VICTIMS = 4;
-    private static final int RECORDS_SCANNED_PER_LOOK_UP = 4;
+    // In time and in CPU, with an index of 1.2 GiB that is not cached.
+    private static final int RECORDS_SCANNED_PER_SEEK = 32;
     // Of its segments, until a group is counted: about what a full disk has.
     private static final int ASSUMED_GARBAGE_PART = 10;
 
@@ -230,7 +233,7 @@ public final class SegmentCleaner {
         if (counts.isBehind()) {
             survey.addLater(segments.bytes());
         }
-        counts.listMore(contents);
+        counts.listMore(contents, freeSpace.isShort() ? 1 : LISTED_PER_SURVEY);
         surveyor.addTo(survey, segment -> pass.isPresent() && pass.get().isVictim(segment));
         return survey;
     }
@@ -347,19 +350,30 @@ public final class SegmentCleaner {
         return chosen;
     }
 
-    /** A segment of small writes names 2,048 stripes, and one of large writes 64. */
+    /**
+     * A segment of small writes names 2,048 stripes, and one of large writes a few rows of them.
+     */
     private boolean isWorthAScan(List<Candidate> victims) {
         int count = Math.min(SAMPLED_VICTIMS, victims.size());
         List<Candidate> sample =
                 IntStream.range(0, count)
                         .mapToObj(i -> victims.get(i * victims.size() / count))
                         .toList();
-        long named = contents.stripesOf(sample.stream().map(Candidate::segment).toList()).size();
+        List<StripeKey> named =
+                contents.stripesOf(sample.stream().map(Candidate::segment).toList());
+        long seeks =
+                IntStream.range(0, named.size())
+                        .filter(
+                                i ->
+                                        i == 0
+                                                || named.get(i).number()
+                                                        != named.get(i - 1).number() + 1)
+                        .count();
         boolean lacksRuns =
-                named * LoggedStripe.BLOCKS
+                (long) named.size() * LoggedStripe.BLOCKS
                         < sample.stream().mapToLong(Candidate::liveBlocks).sum();
         long records = Math.max(lastScannedRecords, liveBlocks.total() / LoggedStripe.BLOCKS);
-        return lacksRuns || named * victims.size() * RECORDS_SCANNED_PER_LOOK_UP > records * count;
+        return lacksRuns || seeks * victims.size() * RECORDS_SCANNED_PER_SEEK > records * count;
     }
 
     private boolean begin(List<Candidate> chosen, boolean scans, long stepBytes) {

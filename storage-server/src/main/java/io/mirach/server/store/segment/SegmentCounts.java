@@ -27,8 +27,6 @@ public final class SegmentCounts {
     /** The records of up to 8 GiB of blocks. The simulation's groups are too small for that. */
     static final int RECORDS_PER_PAGE = Integer.getInteger("mirach.recordsPerPage", 64 << 10);
 
-    private static final int SEEKS_PER_PAGE = 256;
-
     private static final Logger LOG = LoggerFactory.getLogger(SegmentCounts.class);
 
     /** Stripes whose places are still to be added or subtracted. */
@@ -97,8 +95,8 @@ public final class SegmentCounts {
     }
 
     /** Makes more segments known of which a crash may have left only the runs. */
-    void listMore(SegmentContents contents) {
-        for (int i = 0; i < SEEKS_PER_PAGE && unlisted.isPresent(); i++) {
+    void listMore(SegmentContents contents, int seeks) {
+        for (int i = 0; i < seeks && unlisted.isPresent(); i++) {
             OptionalLong known = contents.firstFrom(unlisted.getAsLong());
             known.ifPresent(segment -> liveBlocks.add(segment, 0));
             unlisted = known.isPresent() ? OptionalLong.of(known.getAsLong() + 1) : known;

@@ -38,12 +38,8 @@ class PassTest {
         group.close();
     }
 
-    private void open(boolean hasRuns) throws IOException, RocksDBException {
-        group = new CleanedGroup(dir, SEGMENTS, LIVE, hasRuns);
-    }
-
     private void begin() throws IOException, RocksDBException {
-        open(true);
+        group = new CleanedGroup(dir, SEGMENTS, LIVE, false);
         assertThat(group.cleaner.beginPass(candidates(), STEP_BYTES, 1024 * MIB)).isTrue();
         assertThat(group.cleaner.pass()).isPresent();
     }
@@ -76,12 +72,11 @@ class PassTest {
         assertThat(group.moved).map(PlacedBlock::block).hasSize(4 * LIVE).isSorted();
         assertThat(group.disk.totals().scannedBytes().sum()).isEqualTo(LIVE * 576L);
         assertThat(group.disk.totals().freedBytes().sum()).isEqualTo(4 * 6 * MIB);
-        assertThat(VICTIMS).noneMatch(group.cleaner::isKnown);
     }
 
     @Test
     void theBlocksOfOneSegmentAmongManyAreFoundByItsRuns() throws Exception {
-        group = new CleanedGroup(dir, 256, 16, true);
+        group = new CleanedGroup(dir, 1100, 16, true);
         group.cleaner.beginPass(candidates().subList(0, 1), STEP_BYTES, 1024 * MIB);
         assertThat(left()).containsExactly(1L, 2L, 3L);
         assertThat(group.moved).hasSize(16);
@@ -89,11 +84,13 @@ class PassTest {
     }
 
     @Test
-    void aSegmentWithoutRunsIsNotTakenForEmpty() throws Exception {
-        open(false);
-        group.cleaner.beginPass(candidates().subList(0, 1), STEP_BYTES, 0);
-        assertThat(left()).containsExactly(1L, 2L, 3L);
-        assertThat(group.moved).hasSize(LIVE);
+    void thoseOfManyAreFoundByAScan() throws Exception {
+        group = new CleanedGroup(dir, 1100, 16, true);
+        group.cleaner.beginPass(candidates().subList(0, 16), STEP_BYTES, 1024 * MIB);
+        assertThat(left()).isEmpty();
+        assertThat(group.moved).hasSize(16 * 16);
+        assertThat(group.disk.totals().scannedBytes().sum()).isPositive();
+        assertThat(VICTIMS).noneMatch(group.cleaner::isKnown);
     }
 
     @Test
