@@ -29,9 +29,6 @@ final class RecordPrefetch {
     static final long DISK_NANOS = TimeUnit.MICROSECONDS.toNanos(70);
     // So fetching goes on while one read in so many waits for the disk.
     static final int FETCHES_PER_DISK_READ = 8;
-    // The same for the page cache. Less is gained, and a busy processor may be the cause.
-    static final long PAGE_CACHE_NANOS = TimeUnit.MICROSECONDS.toNanos(25);
-    static final int FETCHES_PER_PAGE_CACHE_READ = 2;
     static final int ENTRIES_PER_PROBE = 64;
     private static final int MAX_CREDIT = 1024;
     // Of a clone that is flattened: its own layer and the nearest parents.
@@ -56,10 +53,8 @@ final class RecordPrefetch {
     }
 
     private void ended(long startNanos) {
-        long nanos = nanoTime.getAsLong() - startNanos;
-        if (nanos >= PAGE_CACHE_NANOS && credit.get() < MAX_CREDIT) {
-            credit.addAndGet(
-                    nanos >= DISK_NANOS ? FETCHES_PER_DISK_READ : FETCHES_PER_PAGE_CACHE_READ);
+        if (nanoTime.getAsLong() - startNanos >= DISK_NANOS && credit.get() < MAX_CREDIT) {
+            credit.addAndGet(FETCHES_PER_DISK_READ);
         }
     }
 

@@ -37,29 +37,19 @@ class RecordPrefetchTest {
 
     @Test
     void whileRecordsAreCachedOnlyProbesAreFetched() {
-        readNanos = RecordPrefetch.PAGE_CACHE_NANOS - 1;
+        readNanos = RecordPrefetch.DISK_NANOS - 1;
         append(3 * RecordPrefetch.ENTRIES_PER_PROBE);
         assertThat(fetched).containsExactly(3L, 3L, 3L);
     }
 
     @Test
     void recordsAreFetchedForAsLongAsTheyComeFromTheDisk() {
-        fetchedWhileReadsTake(RecordPrefetch.DISK_NANOS, RecordPrefetch.FETCHES_PER_DISK_READ);
-    }
-
-    @Test
-    void recordsAreFetchedForAsLongAsTheyComeFromThePageCache() {
-        fetchedWhileReadsTake(
-                RecordPrefetch.PAGE_CACHE_NANOS, RecordPrefetch.FETCHES_PER_PAGE_CACHE_READ);
-    }
-
-    private void fetchedWhileReadsTake(long slowNanos, int fetchesPerRead) {
-        readNanos = slowNanos;
+        readNanos = RecordPrefetch.DISK_NANOS;
         append(RecordPrefetch.ENTRIES_PER_PROBE + 10);
         assertThat(fetched).hasSize(21).startsWith(3L, 3L, 40L);
 
         readNanos = 1;
-        append(10 * fetchesPerRead);
+        append(10 * RecordPrefetch.FETCHES_PER_DISK_READ);
         fetched.clear();
         append(1);
         assertThat(fetched).isEmpty();
