@@ -78,7 +78,7 @@ final class BlobSweep {
             return WAITED_FOR_BYTES;
         }
         return freeSpace.isLow()
-                ? freeSpace.roomBytes() / 2
+                ? freeSpace.headroomBytes() / 2
                 : Math.max(
                         freeSpace.aboveReserveBytes() / 2,
                         freeSpace.usableBytes() / MIN_BUDGET_PART);

@@ -221,7 +221,7 @@ public final class DiskCleaner {
                 group -> {
                     Pass pass = group.pass().orElseThrow();
                     // Space may have vanished. A smaller pass then frees some sooner.
-                    boolean fits = isNearItsEnd(pass) || pass.leftBytes() <= freeSpace.roomBytes();
+                    boolean fits = isNearItsEnd(pass) || pass.leftBytes() <= freeSpace.headroomBytes();
                     if (!fits || !group.advance(stepBytes)) {
                         group.endPass();
                         reservedBytes = 0;
@@ -330,7 +330,7 @@ public final class DiskCleaner {
 
     /** A round writes before it frees. That alone should not stop writes. */
     private long roundBytes() {
-        long fitting = Math.max(2L * KeptSegments.SEGMENT_BYTES, freeSpace.roomBytes() / 2);
+        long fitting = Math.max(2L * KeptSegments.SEGMENT_BYTES, freeSpace.headroomBytes() / 2);
         return freeSpace.gate().admitsWrites()
                 ? Math.min(MOVED_BYTES_PER_ROUND, fitting)
                 : MOVED_BYTES_PER_ROUND;
@@ -338,6 +338,6 @@ public final class DiskCleaner {
 
     /** A long pass frees nothing until its end, so writers need the other half meanwhile. */
     private long passBytes() {
-        return freeSpace.gate().admitsWrites() ? Math.max(0, freeSpace.roomBytes() / 2) : 0;
+        return freeSpace.gate().admitsWrites() ? Math.max(0, freeSpace.headroomBytes() / 2) : 0;
     }
 }

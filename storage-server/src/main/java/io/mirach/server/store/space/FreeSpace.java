@@ -198,8 +198,8 @@ public final class FreeSpace implements AutoCloseable {
     }
 
     /** What can be written before writes wait for the cleaner. */
-    public long roomBytes() {
-        return limits.roomBytes(usableBytes);
+    public long headroomBytes() {
+        return limits.headroomBytes(usableBytes);
     }
 
     /** What can be written before the reserve is reached. */
@@ -311,7 +311,7 @@ public final class FreeSpace implements AutoCloseable {
         RoomLimits inForce = hasJustFilled ? limits : limits.reachable(nowUsableBytes, expected);
         Room now = inForce.judge(nowUsableBytes, room);
         // A cleaner that has stalled is no reason to refuse writes while there is room for them.
-        Garbage awaited = roomBytes() > 0 ? returning() : expected;
+        Garbage awaited = headroomBytes() > 0 ? returning() : expected;
         gate = inForce.gate(nowUsableBytes, returningBytes + movedBytes, now, awaited, before);
         room = now;
         if (before.admitsWrites() && !gate.admitsWrites()) {

@@ -24,10 +24,10 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
     // Enough to move one segment, and to flush its records.
     private static final long LAST_BYTES = 16 * MIB;
     // The more garbage there is, the emptier are the segments, so the cleaner starts late.
-    private static final int GARBAGE_PER_SPARE = 3;
+    private static final int GARBAGE_PER_SPARE = 5;
     // It has a lead on the throttle.
     private static final int GARBAGE_PER_THROTTLED = 2 * GARBAGE_PER_SPARE;
-    // More room than this and the reserve slows nobody, whatever garbage a deletion leaves.
+    // More headroom than this and the reserve slows nobody, whatever garbage a deletion leaves.
     private static final long MAX_THROTTLED_BYTES = 2048 * MIB;
 
     RoomLimits {
@@ -90,7 +90,7 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
     /**
      * What writers and the cleaner may take: while cleaning can help, a quarter of the reserve too.
      */
-    long roomBytes(long usableBytes) {
+    long headroomBytes(long usableBytes) {
         return usableBytes - reserveBytes / 4 * 3;
     }
 
@@ -102,7 +102,7 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
         return garbage.freeableBytes() / GARBAGE_PER_SPARE > spareBytes(usableBytes);
     }
 
-    /** Writes that have stopped resume with so much room. */
+    /** Writes that have stopped resume with so much headroom. */
     long resumingBytes() {
         return (enoughBytes - reserveBytes) / NARROW_GAP_PART;
     }
@@ -116,15 +116,15 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
         if (!canBeCleaned(usableBytes, garbage)) {
             return room == Room.LOW ? WriteGate.FULL : WriteGate.OPEN;
         }
-        if (roomBytes(usableBytes) < (before.admitsWrites() ? 0 : resumingBytes())) {
+        if (headroomBytes(usableBytes) < (before.admitsWrites() ? 0 : resumingBytes())) {
             return WriteGate.WAIT;
         }
         long most = Math.max(MAX_THROTTLED_BYTES, reserveBytes);
         long throttled =
                 Math.max(
-                        roomBytes(enoughBytes),
+                        headroomBytes(enoughBytes),
                         Math.min(most, garbage.freeableBytes() / GARBAGE_PER_THROTTLED));
-        return WriteGate.slowedBy(1 - (double) roomBytes(usableBytes + returningBytes) / throttled);
+        return WriteGate.slowedBy(1 - (double) headroomBytes(usableBytes + returningBytes) / throttled);
     }
 
     /**
