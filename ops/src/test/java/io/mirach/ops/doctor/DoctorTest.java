@@ -127,14 +127,14 @@ class DoctorTest {
 
     @Test
     void aDiskBelowItsReserveIsAnError() {
-        assertThat(DiskChecks.size(folder, 100 * GIB, GIB / 2, true).severity())
+        assertThat(DiskChecks.size(folder, 100 * GIB, GIB / 4, true).severity())
                 .isEqualTo(Severity.ERROR);
-        assertThat(DiskChecks.size(folder, 100 * GIB, GIB, false).severity())
+        assertThat(DiskChecks.size(folder, 100 * GIB, GIB / 2, false).severity())
                 .isEqualTo(Severity.ERROR);
     }
 
     @Test
-    void aDiskThatCleansWithinItsReserveWarnsAgainstADowngrade() {
+    void aDiskWithinTheReserveOfOlderReleasesWarnsAgainstADowngrade() {
         Finding finding = DiskChecks.size(folder, 100 * GIB, 1800 * MIB, true);
         assertThat(finding.severity()).isEqualTo(Severity.WARN);
         assertThat(finding.toString()).contains("do not downgrade");

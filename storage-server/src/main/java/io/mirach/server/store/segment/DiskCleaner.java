@@ -221,7 +221,8 @@ public final class DiskCleaner {
                 group -> {
                     Pass pass = group.pass().orElseThrow();
                     // Space may have vanished. A smaller pass then frees some sooner.
-                    boolean fits = isNearItsEnd(pass) || pass.leftBytes() <= freeSpace.headroomBytes();
+                    boolean fits =
+                            isNearItsEnd(pass) || pass.leftBytes() <= freeSpace.headroomBytes();
                     if (!fits || !group.advance(stepBytes)) {
                         group.endPass();
                         reservedBytes = 0;

@@ -11,7 +11,10 @@ import io.mirach.protocol.cluster.WriteGate;
  */
 record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
     private static final long MIB = 1 << 20;
-    private static final int RESERVE_PART = 50;
+    private static final int SMALL_RESERVE_PART = 50;
+    private static final long MAX_SMALL_RESERVE_BYTES = 1024 * MIB;
+    // On a full disk, each further hundredth costs an eighth more moves.
+    private static final int RESERVE_PART = 100;
     // Writes that were taken before room was low stand in queues, in entries and in the Raft log,
     // and a compaction writes before it deletes.
     private static final long LOG_AND_COMPACTION_BYTES = 128 * MIB;
@@ -38,18 +41,20 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
     }
 
     /**
-     * Keeps back a fiftieth of the disk, but at least what it takes to flush all write buffers and
-     * to go on logging, and at most half of a small disk.
+     * Keeps back a fiftieth of the disk up to 1 GiB, or a hundredth if that is more. It is at least
+     * what it takes to flush all write buffers and to go on logging, and at most half of the disk.
      *
      * @param writeBufferBytes that are flushed to this disk if it comes to that
      */
     static RoomLimits of(long totalBytes, long writeBufferBytes) {
+        long part =
+                Math.max(
+                        totalBytes / RESERVE_PART,
+                        Math.min(totalBytes / SMALL_RESERVE_PART, MAX_SMALL_RESERVE_BYTES));
         long reserve =
                 Math.min(
                         totalBytes / 2,
-                        Math.max(
-                                totalBytes / RESERVE_PART,
-                                writeBufferBytes + LOG_AND_COMPACTION_BYTES));
+                        Math.max(part, writeBufferBytes + LOG_AND_COMPACTION_BYTES));
         // A gap, so that writes do not stop and go with every file that comes or goes: purging the
         // Raft log gives some 64 MiB back.
         long enough = reserve + Math.min(reserve / GAP_PART, MAX_GAP_BYTES);
@@ -124,7 +129,8 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
                 Math.max(
                         headroomBytes(enoughBytes),
                         Math.min(most, garbage.freeableBytes() / GARBAGE_PER_THROTTLED));
-        return WriteGate.slowedBy(1 - (double) headroomBytes(usableBytes + returningBytes) / throttled);
+        return WriteGate.slowedBy(
+                1 - (double) headroomBytes(usableBytes + returningBytes) / throttled);
     }
 
     /**

@@ -58,7 +58,7 @@ class FreeSpaceTest {
         assertThat(space.isShort()).isTrue();
         assertThat(space.gate()).isEqualTo(WriteGate.OPEN);
         long rate = Long.MAX_VALUE;
-        for (int free = 682; free >= 192; free -= 10) {
+        for (int free = 482; free >= 192; free -= 10) {
             measure(free);
             assertThat(space.gate().bytesPerSecond()).isPositive().isLessThan(rate);
             rate = space.gate().bytesPerSecond();
@@ -74,7 +74,7 @@ class FreeSpaceTest {
         disk.close();
         disk.expect(new Garbage(900 * 1024 * MIB, 0), 0);
         long reserve = limits.reserveBytes() / MIB;
-        assertThat(gateAt(disk, reserve + 100 * 1024).isSlowed()).isTrue();
+        assertThat(gateAt(disk, reserve + 50 * 1024).isSlowed()).isTrue();
         assertThat(gateAt(disk, reserve - 1).bytesPerSecond()).isGreaterThan(2 * MIB);
         assertThat(gateAt(disk, reserve / 4 * 3 - 1)).isEqualTo(WriteGate.WAIT);
         assertThat(gateAt(disk, reserve / 4 * 3 + 20)).isEqualTo(WriteGate.WAIT);

@@ -14,11 +14,19 @@ class RoomLimitsTest {
     }
 
     @Test
-    void fiftiethOfALargeDiskIsKeptBack() {
-        long reserve = (1L << 40) / 50;
+    void hundredthOfALargeDiskIsKeptBack() {
+        long reserve = (1L << 40) / 100;
         assertThat(of(1 << 20))
                 .isEqualTo(
                         new RoomLimits(reserve, reserve + 512 * MIB, reserve * 3 / 2 + 512 * MIB));
+    }
+
+    @Test
+    void theReserveNeverShrinksAsDisksGrow() {
+        assertThat(of(25_600).reserveBytes()).isEqualTo(512 * MIB);
+        assertThat(of(51_200).reserveBytes()).isEqualTo(1024 * MIB);
+        assertThat(of(102_400).reserveBytes()).isEqualTo(1024 * MIB);
+        assertThat(of(204_800).reserveBytes()).isEqualTo(2048 * MIB);
     }
 
     @Test
