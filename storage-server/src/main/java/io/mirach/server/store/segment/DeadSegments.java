@@ -97,7 +97,7 @@ final class DeadSegments {
             return false;
         }
         try {
-            segments.delete(unused, !disk.freeSpace().isScarce());
+            segments.delete(unused, !disk.freeSpace().isLow());
         } catch (IOException e) {
             LOG.warn("Segments {} of {} cannot be deleted yet", unused, family.name(), e);
             family.job(JOB).failed(e);
