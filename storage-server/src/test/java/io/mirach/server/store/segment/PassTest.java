@@ -10,6 +10,7 @@ import io.mirach.server.store.StoreTampering;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.segment.Survey.Candidate;
+import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -186,6 +187,30 @@ class PassTest {
                 });
         assertThat(group.existing(VICTIMS.size())).isEqualTo(VICTIMS);
         assertThat(left()).isEmpty();
+    }
+
+    @Test
+    void aSyncedOutputStaysWhileItsRecordsMayStillCome() throws Exception {
+        group = new CleanedGroup(dir, 0, 0, true);
+        Path file;
+        try (CopiedSegment output = group.segments.create(known -> false, false)) {
+            file = group.file(output.number());
+            ByteBuf block = CopiedSegment.alignedBuffer(4096).setZero(0, 4096);
+            output.append(block);
+            block.release();
+            output.awaitSync();
+            deleteEmptySegments();
+            assertThat(file).exists();
+        }
+        deleteEmptySegments();
+        assertThat(file).doesNotExist();
+    }
+
+    private void deleteEmptySegments() {
+        group.cleaner.changed();
+        group.cleaner.beginPass(candidates(), STEP_BYTES, 0);
+        finish();
+        group.checkpoint();
     }
 
     @Test
