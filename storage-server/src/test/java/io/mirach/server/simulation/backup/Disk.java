@@ -2,6 +2,7 @@ package io.mirach.server.simulation.backup;
 
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.scheduler.Scheduler;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -32,6 +33,9 @@ final class Disk {
     /** Its user has given up what it wrote in a split brain. */
     boolean failedBack;
 
+    /** What it held before the recoveries of its placement group since its last write. */
+    private final List<Content> beforeLosses = new ArrayList<>();
+
     private final NavigableMap<Long, String> names = new TreeMap<>();
 
     Disk(Site site, VolumeId id, Optional<Disk> source) {
@@ -49,6 +53,21 @@ final class Disk {
     void end() {
         goneAtMs = Scheduler.wallTimeMs();
         reported = false;
+    }
+
+    void write(Content next) {
+        content = next;
+        beforeLosses.clear();
+    }
+
+    void goBackTo(Content left) {
+        beforeLosses.add(content);
+        content = left;
+    }
+
+    /** Whether a copy has all writes, or all that a recovery has left. */
+    boolean isWhollyIn(Content copy) {
+        return copy.equals(content) || beforeLosses.contains(copy);
     }
 
     void failBack() {

@@ -163,12 +163,12 @@ final class Entitlement {
                     backup.set);
             require(
                     backup.disk.revertedAtMs > backup.atMs
-                            || backup.content.equals(backup.disk.content),
+                            || backup.disk.isWhollyIn(backup.content),
                     "lossless, but writes are lost: %s has %s, and its source %s",
                     backup,
                     backup.content,
                     backup.disk.content);
         }
-        return given.stream().anyMatch(backup -> !backup.content.equals(backup.disk.content));
+        return given.stream().anyMatch(backup -> !backup.disk.isWhollyIn(backup.content));
     }
 }

@@ -125,6 +125,21 @@ final class Faults {
         restart("recover", site, site::recover);
     }
 
+    /** Workers keep running. The operator accepts what is left, and ends the recovery. */
+    void recoverGroup(Site site) {
+        Site.Loss loss = world.oneOf(List.of(Site.Loss.values()));
+        stage.run(
+                "recover group",
+                site + ", losing " + loss,
+                () -> true,
+                () -> {
+                    site.recoverGroup(loss);
+                    ledger.disksOf(site).forEach(disk -> disk.goBackTo(site.content(disk.id)));
+                    world.pause(world.oneOf(List.of(2, 1500)) * World.MS);
+                    site.endGroupRecovery();
+                });
+    }
+
     private void restart(String kind, Site site, Runnable meanwhile) {
         stage.hostsOf(site).forEach(WorkerHost::stop);
         world.pause(World.SECOND);

@@ -3,6 +3,8 @@ package io.mirach.server.simulation.backup;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
@@ -26,6 +28,7 @@ import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.DirectMetaLog;
+import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaGeneration;
@@ -40,15 +43,27 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 
 /** One cluster: a real meta leader, and placement groups that keep their bytes in memory. */
 final class Site {
     /** All that a cluster has on its disks. */
     record Saved(MetaState state, Map<VolumeId, Content> heads, Map<Long, Content> snapshots) {}
 
+    /** What the replica lacks from which a placement group is recovered. */
+    enum Loss {
+        NOTHING,
+        /** Of each volume, also in the snapshots that were taken after it. */
+        LAST_WRITE,
+        EVERYTHING
+    }
+
+    private static final PlacementGroupId GROUP = MetaFixtures.slots().get(0);
+
     private final String name;
     private final Map<VolumeId, Content> heads = new HashMap<>();
     private final Map<Long, Content> snapshots = new HashMap<>();
+    private final Map<VolumeId, Content> beforeLastWrite = new HashMap<>();
     private DirectMetaLog log;
     private BackupDesk desk;
 
@@ -85,6 +100,7 @@ final class Site {
 
     /** Its workers must be stopped, as for {@link #recover}. */
     void revertTo(Saved saved) {
+        beforeLastWrite.clear();
         heads.clear();
         heads.putAll(saved.heads());
         snapshots.clear();
@@ -110,6 +126,46 @@ final class Site {
                                 }));
         log(new RecoveryCommand.StockTaken());
         log(new RecoveryCommand.RecoveryChecked(nowMs));
+    }
+
+    /** Recovers the placement group of all volumes. The recovery stays open. */
+    void recoverGroup(Loss loss) {
+        settle();
+        if (loss != Loss.NOTHING) {
+            image().volumes().values().forEach(volume -> lose(volume, loss == Loss.EVERYTHING));
+        }
+        PlacementGroup group = image().placementGroups().get(GROUP);
+        UUID next = Scheduler.randomId();
+        log(
+                new GroupCommand.RecoverGroup(
+                        GROUP,
+                        group.raftGroupId(),
+                        group.replicaSet().version(),
+                        group.replicaSet().replicas().get(0),
+                        next,
+                        Scheduler.wallTimeMs(),
+                        1,
+                        2));
+        log(new GroupCommand.GroupRecovered(GROUP, next));
+    }
+
+    void endGroupRecovery() {
+        log(
+                new GroupCommand.DiscardReplaced(
+                        GROUP, image().placementGroups().get(GROUP).raftGroupId()));
+    }
+
+    private void lose(Volume volume, boolean everything) {
+        Content head = heads.get(volume.id());
+        Content left = everything ? Content.EMPTY : beforeLastWrite.getOrDefault(volume.id(), head);
+        for (Snapshot snapshot : volume.snapshots()) {
+            snapshots.computeIfPresent(
+                    snapshot.id(),
+                    (id, old) ->
+                            everything || old.equals(head) ? left.resized(old.sizeBytes()) : old);
+        }
+        heads.put(volume.id(), left.resized(head.sizeBytes()));
+        beforeLastWrite.remove(volume.id());
     }
 
     private void moveBytes(Volume volume) {
@@ -206,13 +262,13 @@ final class Site {
     /** As a guest, so it fails if the volume cannot be attached. */
     void write(VolumeId volume, Content next) {
         Epoch epoch = attach(volume, "gateway", "host", "guest");
-        heads.put(volume, next);
+        fill(volume, next);
         log(new AccessCommand.Release(volume, epoch));
     }
 
     /** As a worker. */
     void fill(VolumeId volume, Content next) {
-        heads.put(volume, next);
+        beforeLastWrite.put(volume, heads.put(volume, next));
     }
 
     Content content(VolumeId volume) {

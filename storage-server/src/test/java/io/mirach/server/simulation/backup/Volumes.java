@@ -129,7 +129,7 @@ final class Volumes {
                 disk + " " + next,
                 () -> {
                     disk.site.write(disk.id, next);
-                    disk.content = next;
+                    disk.write(next);
                 });
     }
 
@@ -141,7 +141,7 @@ final class Volumes {
                 disk + " to " + sizeBytes,
                 () -> {
                     disk.site.log(new VolumeCommand.ResizeVolume(disk.id, sizeBytes, true, false));
-                    disk.content = disk.content.resized(sizeBytes);
+                    disk.write(disk.content.resized(sizeBytes));
                 });
     }
 
