@@ -74,6 +74,12 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a reverted cluster continues its backups in new chains. */
     public static final int REVERSIONS = 5;
 
+    /** From this level on recoveries keep the snapshots of backups, and quotas cover them. */
+    public static final int GUARDED_SNAPSHOTS = 6;
+
+    /** From this level on chains from before a recovery or reversion are verified. */
+    public static final int FROZEN_VERIFICATION = 6;
+
     /** From this level on backup stores record the identity and names of each chain's volume. */
     public static final int CHAIN_RECORDS = 5;
 

@@ -445,17 +445,18 @@ public record BackupPlan(
         if (key != null && key.checked() && chain.key().get().rotation() < key.rotation()) {
             due.put(BackupJob.Chore.WRAP_AGAIN, (long) key.rotation());
         }
-        if (chain.phase() == Chain.Phase.FROZEN) {
+        boolean frozen = chain.phase() == Chain.Phase.FROZEN;
+        if (frozen && level < ClusterLevel.FROZEN_VERIFICATION) {
             return due;
         }
-        if (!chain.expired().isEmpty()) {
+        if (!frozen && !chain.expired().isEmpty()) {
             due.put(BackupJob.Chore.UNPUBLISH, 0L);
         }
         chain.verifying().ifPresent(number -> due.put(BackupJob.Chore.VERIFY, number));
-        if (!chain.kept().isEmpty() && chain.shares().dueAt(time.nowMs())) {
+        if ((frozen || !chain.kept().isEmpty()) && chain.shares().dueAt(time.nowMs())) {
             due.put(BackupJob.Chore.VERIFY_SHARE, chain.shares().count() + 1);
         }
-        if (sweep) {
+        if (!frozen && sweep) {
             due.put(BackupJob.Chore.SWEEP, chain.sweeps().count() + 1);
         }
         return due;

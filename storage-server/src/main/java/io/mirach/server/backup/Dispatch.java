@@ -10,7 +10,6 @@ import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
-import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -264,9 +263,8 @@ public final class Dispatch {
     }
 
     /** On the leader's own behalf. If it is refused, the daily verification finds the same. */
-    public void verify(BackupId backup) {
-        meta.propose(new BackupCommand(new BackupChange.OrderVerification(backup)))
-                .thenRun(() -> workers().tell());
+    public void verify(BackupChange order) {
+        meta.propose(new BackupCommand(order)).thenRun(() -> workers().tell());
     }
 
     private JobStep logged(JobStep step) {

@@ -19,10 +19,17 @@ import java.util.Optional;
 
 /** Lets changes of backups change volumes, by the transitions of the other commands. */
 final class BackupEdit extends Edit {
+    // A snapshot that is released then stays as its user's: no store may have its content.
+    private final boolean keepsSnapshots;
     private MetaState state;
 
     BackupEdit(MetaState state) {
+        this(state, false);
+    }
+
+    private BackupEdit(MetaState state, boolean keepsSnapshots) {
         super(state.backups());
+        this.keepsSnapshots = keepsSnapshots;
         this.state = state;
     }
 
@@ -37,7 +44,9 @@ final class BackupEdit extends Edit {
                 || made.reply().code() != ErrorCode.OK) {
             return made;
         }
-        BackupEdit edit = new BackupEdit(made.next());
+        BackupEdit edit =
+                new BackupEdit(
+                        made.next(), command instanceof Guarded guarded && guarded.recovers());
         try {
             Holds.after(before.image().orElseThrow(), edit);
             return edit.done(made.reply().id());
@@ -168,6 +177,9 @@ final class BackupEdit extends Edit {
         take(
                 SnapshotChanges.abort(
                         state, image(), new SnapshotCommand.AbortSnapshot(id, snapshot)));
+        if (keepsSnapshots) {
+            return;
+        }
         image().volumes()
                 .find(id)
                 .ifPresent(

@@ -253,18 +253,21 @@ final class BackupSite {
     }
 
     void recoverGroup() {
-        PlacementGroup group = image().placementGroups().get(new PlacementGroupId(1));
-        log(new GroupCommand.RecoverGroup(
-                        group.id(),
-                        group.raftGroupId(),
-                        group.replicaSet().version(),
-                        group.replicaSet().replicas().get(0),
-                        new UUID(8, state.version()),
-                        nowMs,
-                        1,
-                        2))
-                .orThrow();
+        log(groupRecovery()).orThrow();
         settle();
+    }
+
+    MetaCommand groupRecovery() {
+        PlacementGroup group = image().placementGroups().get(new PlacementGroupId(1));
+        return new GroupCommand.RecoverGroup(
+                group.id(),
+                group.raftGroupId(),
+                group.replicaSet().version(),
+                group.replicaSet().replicas().get(0),
+                new UUID(8, state.version()),
+                nowMs,
+                1,
+                2);
     }
 
     void recoverMeta() {

@@ -5,6 +5,7 @@ import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobId;
 import io.mirach.admin.backup.work.JobReport;
+import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.Problems;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
@@ -21,6 +22,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.backup.Dispatch;
 import io.mirach.server.backup.Workers;
 import io.mirach.server.metadata.BackupCommand;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -75,7 +78,43 @@ public final class BackupDesk {
 
     public void report(JobReport report) {
         requireWorker(report.worker());
+        if (report.step().orElse(null) instanceof JobStep.Unexpected found) {
+            // The job fails on these backups. Its next try knows them.
+            verifiableFrozen(found.backup().chain())
+                    .filter(chain -> verifies(report.job(), chain))
+                    .ifPresent(chain -> dispatch.verify(verification(chain, Optional.empty())));
+        }
         MetaLeader.join(dispatch.report(report), MetaLeader.CHANGE_TIMEOUT_MS);
+    }
+
+    private static boolean verifies(JobId job, Chain chain) {
+        return Stream.of(BackupJob.Chore.VERIFY, BackupJob.Chore.VERIFY_SHARE)
+                .anyMatch(chore -> BackupPlan.subjectOf(chain, chore).equals(job.subject()));
+    }
+
+    Optional<Chain> verifiableFrozen(UUID id) {
+        return Optional.ofNullable(backups().chains().get(id))
+                .filter(chain -> chain.phase() == Chain.Phase.FROZEN)
+                .filter(chain -> leader.level().inForce() >= ClusterLevel.FROZEN_VERIFICATION);
+    }
+
+    /** With the backups that the store has, which the cluster may have forgotten. */
+    BackupChange.VerifyFrozen verification(Chain frozen, Optional<Long> number) {
+        return new BackupChange.VerifyFrozen(
+                frozen.id(), backupsOf(frozen).stream().map(BackupDesk::kept).toList(), number);
+    }
+
+    private static Chain.Kept kept(BackupView stored) {
+        return new Chain.Kept(
+                stored.number(),
+                stored.takenAtMs(),
+                stored.sizeBytes(),
+                stored.dataBytes(),
+                stored.addedBytes(),
+                stored.lockedUntilMs(),
+                false,
+                stored.verifiedAtMs(),
+                stored.damaged());
     }
 
     private void requireWorker(String name) {
@@ -171,7 +210,7 @@ public final class BackupDesk {
         if (!leader.isDryRun()
                 && chain.kept().stream()
                         .anyMatch(kept -> kept.number() == number && !kept.damaged())) {
-            dispatch.verify(new BackupId(chain.id(), number));
+            dispatch.verify(new BackupChange.OrderVerification(new BackupId(chain.id(), number)));
         }
     }
 

@@ -245,7 +245,12 @@ public final class ChainAdmin {
     }
 
     public ChainView verify(BackupId backup) {
-        return upkeep(backup.chain(), new BackupChange.OrderVerification(backup));
+        return upkeep(
+                backup.chain(),
+                desk.verifiableFrozen(backup.chain())
+                        .<BackupChange>map(
+                                chain -> desk.verification(chain, Optional.of(backup.number())))
+                        .orElse(new BackupChange.OrderVerification(backup)));
     }
 
     public ChainView sweep(UUID chain) {

@@ -21,6 +21,7 @@ import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.AllOf;
+import io.mirach.server.metadata.Guarded;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
@@ -299,11 +300,13 @@ public final class MetaLeader {
     }
 
     /** The same without waiting. */
-    public CompletableFuture<MetaReply> order(MetaCommand command) {
-        Optional<MirachException> refusal =
-                SnapshotLimit.refusal(command, state(), observations.disks());
-        if (refusal.isPresent()) {
-            return CompletableFuture.failedFuture(refusal.get());
+    public CompletableFuture<MetaReply> order(MetaCommand request) {
+        MetaCommand command;
+        try {
+            SnapshotLimit.require(request, state(), observations.disks()::snapshotBudget);
+            command = Guarded.ifNeeded(request, state());
+        } catch (MirachException refusal) {
+            return CompletableFuture.failedFuture(refusal);
         }
         if (dryRun.isPresent()) {
             requireLevel(command.level(), "this change");

@@ -2,10 +2,11 @@ package io.mirach.server.admin.leader;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.observation.HeardDisks;
 import io.mirach.server.metadata.CommandParts;
+import io.mirach.server.metadata.LastingUse;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
@@ -13,6 +14,7 @@ import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.SnapshotBudget;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Refuses requests beyond the {@link SnapshotBudget} before they are logged. Apply cannot do that:
@@ -21,38 +23,45 @@ import java.util.Optional;
 final class SnapshotLimit {
     private SnapshotLimit() {}
 
-    static Optional<MirachException> refusal(
-            MetaCommand command, MetaState state, HeardDisks heard) {
+    static void require(
+            MetaCommand command, MetaState state, Function<ClusterImage, SnapshotBudget> budgets) {
         if (state.image().isEmpty()
                 || CommandParts.of(command, MetaCommand.class).stream()
-                        .noneMatch(SnapshotLimit::mayTakeOne)) {
-            return Optional.empty();
+                        .noneMatch(SnapshotLimit::mayKeepOne)) {
+            return;
         }
-        ClusterImage before = state.image().get();
-        SnapshotBudget budget = heard.snapshotBudget(before);
+        ClusterImage image = state.image().get();
+        SnapshotBudget budget = budgets.apply(image);
         if (budget.nodesFrom(100).isEmpty()) {
-            return Optional.empty();
+            return;
         }
         // A retry, or a clone that shares a snapshot, adds none.
-        ClusterImage after = MetaTransition.apply(state, command).next().image().orElseThrow();
-        return after.volumesChangedSince(before).stream()
-                .flatMap(id -> before.volumes().find(id).stream())
-                .filter(volume -> gainsOne(volume, after) && !budget.allows(volume))
-                .findFirst()
-                .map(SnapshotLimit::tooMany);
+        MetaState next = MetaTransition.apply(state, command).next();
+        LastingUse before = new LastingUse(state);
+        LastingUse after = new LastingUse(next);
+        for (VolumeId id : after.changedSince(before)) {
+            Optional<Volume> was = image.volumes().find(id);
+            Optional<Volume> now = next.image().orElseThrow().volumes().find(id);
+            if (was.isPresent()
+                    && now.isPresent()
+                    && after.layers(now.get()) > before.layers(was.get())
+                    && !budget.allows(was.get())) {
+                throw tooMany(was.get());
+            }
+        }
     }
 
-    /** Backups and plain rollbacks are let through: they delete their snapshots again. */
-    private static boolean mayTakeOne(MetaCommand command) {
+    /**
+     * Backups and plain rollbacks are let through: they delete their snapshots again, unless
+     * somebody protects or clones those.
+     */
+    private static boolean mayKeepOne(MetaCommand command) {
         return command instanceof SnapshotCommand.CreateSnapshot
                 || command instanceof SnapshotCommand.CreateSnapshotSet
+                || command instanceof SnapshotCommand.ProtectSnapshot
                 || command instanceof VolumeCommand.CloneHead
+                || command instanceof VolumeCommand.CloneVolume
                 || (command instanceof SnapshotCommand.RollBack back && back.keepAs().isPresent());
-    }
-
-    private static boolean gainsOne(Volume volume, ClusterImage after) {
-        return after.volumes().find(volume.id()).orElse(volume).snapshots().size()
-                > volume.snapshots().size();
     }
 
     private static MirachException tooMany(Volume volume) {

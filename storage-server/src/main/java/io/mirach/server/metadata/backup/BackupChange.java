@@ -35,6 +35,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = BackupChange.RemoveChain.class, name = "remove-chain"),
     @JsonSubTypes.Type(value = BackupChange.RemoveBackup.class, name = "remove-backup"),
     @JsonSubTypes.Type(value = BackupChange.OrderVerification.class, name = "order-verification"),
+    @JsonSubTypes.Type(value = BackupChange.VerifyFrozen.class, name = "verify-frozen"),
     @JsonSubTypes.Type(value = BackupChange.OrderSweep.class, name = "order-sweep"),
     @JsonSubTypes.Type(value = BackupChange.Follow.class, name = "follow"),
     @JsonSubTypes.Type(value = BackupChange.Promote.class, name = "promote"),
@@ -207,6 +208,26 @@ public sealed interface BackupChange {
         @Override
         public long applyTo(Edit edit) {
             ChainChanges.verify(edit, backup);
+            return 0;
+        }
+    }
+
+    /**
+     * Prepares a frozen chain's verification.
+     *
+     * @param stored the backups that its store lists
+     * @param number of a backup that somebody wants verified
+     */
+    record VerifyFrozen(UUID chain, List<Chain.Kept> stored, Optional<Long> number)
+            implements BackupChange {
+        @Override
+        public int level() {
+            return ClusterLevel.FROZEN_VERIFICATION;
+        }
+
+        @Override
+        public long applyTo(Edit edit) {
+            ChainChanges.verifyFrozen(edit, this);
             return 0;
         }
     }

@@ -66,7 +66,8 @@ public record Chain(
         SCHEDULED,
         ENDED,
         /**
-         * The meta group was recovered or reverted, so {@code kept} may be out of date: no upkeep.
+         * The meta group was recovered or reverted, so {@code kept} may be out of date: no
+         * deletions.
          */
         FROZEN,
         REMOVING

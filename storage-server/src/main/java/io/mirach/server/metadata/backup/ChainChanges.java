@@ -7,8 +7,10 @@ import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.BackupStore;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -119,14 +121,42 @@ final class ChainChanges {
     }
 
     static void verify(Edit edit, BackupId id) {
-        Chain chain = tended(edit, id.chain());
-        chain.backup(id.number());
-        if (chain.verifying().filter(other -> other != id.number()).isPresent()) {
+        verify(edit, tended(edit, id.chain()), id.number());
+    }
+
+    static void verifyFrozen(Edit edit, BackupChange.VerifyFrozen order) {
+        Chain chain = edit.backups().chain(order.chain());
+        if (chain.phase() != Chain.Phase.FROZEN || chain.key().isEmpty()) {
+            throw Edit.conflict(
+                    "this chain of "
+                            + chain.name()
+                            + " is being removed, or its key was not logged",
+                    "restore the backup, which also verifies it");
+        }
+        // Only a later backup expires others. Without one, a missing manifest is damage.
+        long known = chain.newest().map(Chain.Kept::number).orElse(0L);
+        if (order.stored().stream().anyMatch(each -> each.number() > known)) {
+            Map<Long, Chain.Kept> listed = new TreeMap<>();
+            order.stored().forEach(each -> listed.put(each.number(), each));
+            chain.kept().forEach(each -> listed.replace(each.number(), each));
+            edit.change(
+                    chain.id(),
+                    draft -> {
+                        draft.kept.clear();
+                        draft.kept.addAll(listed.values());
+                    });
+        }
+        order.number().ifPresent(number -> verify(edit, edit.backups().chain(chain.id()), number));
+    }
+
+    private static void verify(Edit edit, Chain chain, long number) {
+        chain.backup(number);
+        if (chain.verifying().filter(other -> other != number).isPresent()) {
             throw Edit.conflict(
                     "another backup of " + chain.name() + " is being verified",
                     "repeat the command after that");
         }
-        edit.change(chain.id(), draft -> draft.verifying = Optional.of(id.number()));
+        edit.change(chain.id(), draft -> draft.verifying = Optional.of(number));
     }
 
     static void sweep(Edit edit, UUID id) {

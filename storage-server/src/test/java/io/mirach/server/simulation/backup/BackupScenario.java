@@ -29,6 +29,8 @@ public final class BackupScenario {
     private final Restores restores;
     private final Standbys standbys;
     private final Faults faults;
+    private final Recoveries recoveries;
+    private final Tenant tenant;
     private final List<Consumer<Site>> steps = new ArrayList<>();
     // Half of the steps stay with the volume of the step before, so that their effects meet.
     private Optional<Disk> recent = Optional.empty();
@@ -44,6 +46,8 @@ public final class BackupScenario {
         restores = new Restores(stage);
         standbys = new Standbys(stage);
         faults = new Faults(stage);
+        recoveries = new Recoveries(stage, volumes, faults);
+        tenant = new Tenant(stage, volumes);
     }
 
     public void run() {
@@ -52,6 +56,7 @@ public final class BackupScenario {
         for (Site site : stage.sites) {
             site.chains().addStore(new AddStoreRequest(Stage.STORE, "/" + Stage.STORE));
             volumes.addPolicy(site);
+            tenant.setQuotas(site);
             // Without a key of its own, the second site takes over the first one's by a promotion.
             if (ledger.disks.isEmpty() || world.chance(0.5)) {
                 stage.officer.create(site);
@@ -77,6 +82,7 @@ public final class BackupScenario {
         if (world.chance(0.2)) {
             faults.repair();
         }
+        stage.sites.forEach(tenant::requireWithinQuotas);
         for (Disk disk : ledger.disks) {
             Entitlement.require(
                     !disk.exists() || disk.content.equals(disk.site.content(disk.id)),
@@ -119,6 +125,10 @@ public final class BackupScenario {
         sometimes(2, faults::cutOffStore);
         sometimes(3, faults::cutOffJobs);
         sometimes(1, faults::recover);
+        sometimes(1, faults::recoverGroup);
+        sometimes(2, onDisk(recoveries::duringBackup));
+        sometimes(2, onBackup((site, backup) -> recoveries.verifyAfterRecovery(backup)));
+        sometimes(7, onDisk(tenant::act));
         sometimes(4, faults::saveOrRevert);
         sometimes(1, stage.officer::create);
         sometimes(2, site -> stage.officer.rotate());

@@ -94,6 +94,7 @@ public final class FailoverStories {
             sites.stage.hosts.forEach(WorkerHost::stop);
             world.pause(World.SECOND);
         }
+        Recoveries.aForgottenBackupIsVerifiedDaily(world, folder.resolve("frozen"));
     }
 
     private Disk create(Site site, String name) {

@@ -122,7 +122,7 @@ final class Faults {
     }
 
     void recover(Site site) {
-        restart("recover", site, site::recover);
+        restart("recover", site, () -> Recoveries.keepingOnlyCopies(ledger, site, site::recover));
     }
 
     /** Workers keep running. The operator accepts what is left, and ends the recovery. */
@@ -133,7 +133,7 @@ final class Faults {
                 site + ", losing " + loss,
                 () -> true,
                 () -> {
-                    site.recoverGroup(loss);
+                    Recoveries.keepingOnlyCopies(ledger, site, () -> site.recoverGroup(loss));
                     ledger.disksOf(site).forEach(disk -> disk.goBackTo(site.content(disk.id)));
                     world.pause(world.oneOf(List.of(2, 1500)) * World.MS);
                     site.endGroupRecovery();

@@ -11,7 +11,6 @@ import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
-import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.simulation.world.World;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -152,7 +151,7 @@ final class Ledger implements Bucket.Watcher {
     }
 
     void delete(Site site, VolumeId id) {
-        site.log(new VolumeCommand.DeleteVolumeAndSnapshots(id, Scheduler.wallTimeMs()));
+        site.delete(id);
         disk(site, id).ifPresent(Disk::end);
     }
 

@@ -5,6 +5,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Protection;
 import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
@@ -40,9 +41,11 @@ import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /** One cluster: a real meta leader, and placement groups that keep their bytes in memory. */
@@ -60,11 +63,15 @@ final class Site {
 
     private static final PlacementGroupId GROUP = MetaFixtures.slots().get(0);
 
+    /** The ids of the snapshots that existed at any recovery. */
+    final Set<Long> recoveredSnapshots = new HashSet<>();
+
     private final String name;
     private final Map<VolumeId, Content> heads = new HashMap<>();
     private final Map<Long, Content> snapshots = new HashMap<>();
     private final Map<VolumeId, Content> beforeLastWrite = new HashMap<>();
     private DirectMetaLog log;
+    private MetaLeader leader;
     private BackupDesk desk;
 
     Site(String name) {
@@ -87,11 +94,10 @@ final class Site {
         map.onImage(image -> settle());
         ClusterClock clock = AgreedClocks.following(Scheduler::now);
         NodeObservations observations = new NodeObservations(Scheduler::nanoTime, () -> 3);
-        desk =
-                new BackupDesk(
-                        new MetaLeader(map, meta, observations, null, null, clock, null)
-                                .as(Caller.anyone("operator"), ""),
-                        new Dispatch(meta, map, clock));
+        leader =
+                new MetaLeader(map, meta, observations, null, null, clock, null)
+                        .as(Caller.anyone("operator"), "");
+        desk = new BackupDesk(leader, new Dispatch(meta, map, clock));
     }
 
     Saved save() {
@@ -112,6 +118,7 @@ final class Site {
     void recover() {
         ClusterImage image = image();
         long nowMs = Scheduler.wallTimeMs();
+        noteRecovery();
         lead(
                 new MetaRebuild(
                                 MetaGeneration.next(image.metaGroupId(), image.version(), nowMs),
@@ -136,7 +143,8 @@ final class Site {
         }
         PlacementGroup group = image().placementGroups().get(GROUP);
         UUID next = Scheduler.randomId();
-        log(
+        noteRecovery();
+        order(
                 new GroupCommand.RecoverGroup(
                         GROUP,
                         group.raftGroupId(),
@@ -147,6 +155,12 @@ final class Site {
                         1,
                         2));
         log(new GroupCommand.GroupRecovered(GROUP, next));
+    }
+
+    private void noteRecovery() {
+        image().volumes().values().stream()
+                .flatMap(volume -> volume.snapshots().stream())
+                .forEach(snapshot -> recoveredSnapshots.add(snapshot.id()));
     }
 
     void endGroupRecovery() {
@@ -242,6 +256,25 @@ final class Site {
         long id = log.log(command).orThrow().id();
         settle();
         return id;
+    }
+
+    /** The same through the leader, which chooses the entry as for a user's request. */
+    void order(MetaCommand command) {
+        settle();
+        leader.change(command);
+        settle();
+    }
+
+    /** Its user first lifts what would prevent that. */
+    void delete(VolumeId id) {
+        long nowMs = Scheduler.wallTimeMs();
+        image().clonesOf(id).toList().forEach(clone -> delete(clone.id()));
+        for (Snapshot each : image().volumes().find(id).map(Volume::snapshots).orElse(List.of())) {
+            if (each.protection().holds(nowMs)) {
+                log(new SnapshotCommand.ProtectSnapshot(id, each.id(), Protection.NONE, nowMs));
+            }
+        }
+        log(new VolumeCommand.DeleteVolumeAndSnapshots(id, nowMs));
     }
 
     Epoch attach(VolumeId volume, String gateway, String host, String proof) {

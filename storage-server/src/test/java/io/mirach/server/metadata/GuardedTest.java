@@ -1,0 +1,153 @@
+package io.mirach.server.metadata;
+
+import static io.mirach.server.metadata.BackupSite.RULES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.Project;
+import io.mirach.model.Protection;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.backup.BackupChange;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class GuardedTest {
+    private static final long VOLUME_BYTES = 1 << 30;
+
+    private final BackupSite site = new BackupSite(1);
+    private final VolumeId db = site.create("db");
+    private final long schedule = site.schedule(RULES, db);
+
+    /** The project may keep one snapshot, and one volume's worth of trash. */
+    private void start(int level) {
+        site.state = site.state.with(new ClusterLevel(level, level));
+        site.log(
+                        new VolumeCommand.SetProject(
+                                "default",
+                                new Project.QuotaChange(
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.of(1L),
+                                        Optional.of(VOLUME_BYTES),
+                                        Optional.empty(),
+                                        Optional.empty())))
+                .orThrow();
+        site.backUp(schedule);
+    }
+
+    private ErrorCode request(MetaCommand request) {
+        try {
+            MetaCommand entry = Guarded.ifNeeded(request, site.state);
+            assertThat(entry.level()).isLessThanOrEqualTo(site.state.level().inForce());
+            ErrorCode code = site.log(entry).code();
+            site.settle();
+            return code;
+        } catch (MirachException refusal) {
+            return refusal.code();
+        }
+    }
+
+    private long base() {
+        return site.chain(db).base().orElseThrow().snapshot();
+    }
+
+    private MetaCommand protection(long snapshot, boolean on) {
+        return new SnapshotCommand.ProtectSnapshot(db, snapshot, new Protection(on, 0), site.nowMs);
+    }
+
+    private MetaCommand cloneOfBase(String name) {
+        return new VolumeCommand.CloneVolume(
+                db, base(), false, name, VOLUME_BYTES, site.nowMs, Optional.empty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 6})
+    void aRecoveryKeepsTheSnapshotsOfARunningBackup(int level) {
+        start(level);
+        site.begin(schedule);
+        List<Long> both = site.snapshots(db);
+
+        assertThat(request(site.groupRecovery())).isEqualTo(ErrorCode.OK);
+        site.backUp(schedule);
+        site.backUp(schedule);
+
+        assertThat(site.snapshots(db)).hasSize(3).startsWith(both.get(0), both.get(1));
+    }
+
+    @Test
+    void aRecoveryGivesUpASnapshotThatIsNotYetTaken() {
+        start(6);
+        long base = base();
+        site.change(new BackupChange.Begin(schedule, site.nowMs + BackupSite.MINUTE, site.seed));
+        assertThat(site.snapshots(db)).hasSize(2);
+
+        assertThat(request(site.groupRecovery())).isEqualTo(ErrorCode.OK);
+
+        assertThat(site.snapshots(db)).containsExactly(base);
+    }
+
+    @Test
+    void releasedCommandsKeepTheirEffect() {
+        start(6);
+        site.log(protection(base(), true)).orThrow();
+        site.backUp(schedule);
+        site.log(protection(base(), true)).orThrow();
+        List<Long> kept = site.snapshots(db);
+        site.begin(schedule);
+
+        site.recoverGroup();
+
+        assertThat(site.snapshots(db)).isEqualTo(kept);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 6})
+    void aProtectedSnapshotOfABackupCountsAgainstTheQuota(int level) {
+        start(level);
+        long first = base();
+        site.begin(schedule);
+        assertThat(request(protection(first, true))).isEqualTo(ErrorCode.OK);
+        site.publish(
+                schedule,
+                site.backups().schedules().get(schedule).run().orElseThrow().attempt(),
+                Optional.empty());
+
+        assertThat(request(protection(base(), true))).isEqualTo(ErrorCode.OVER_QUOTA);
+
+        request(protection(first, false));
+        request(new SnapshotCommand.DeleteSnapshot(db, first, site.nowMs));
+        assertThat(request(protection(base(), true))).isEqualTo(ErrorCode.OK);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 6})
+    void aClonedSnapshotOfABackupCountsAsTrashAtOnce(int level) {
+        start(level);
+        VolumeId other = site.create("other");
+
+        assertThat(request(cloneOfBase("a"))).isEqualTo(ErrorCode.OK);
+        assertThat(request(cloneOfBase("b"))).as("the same snapshot").isEqualTo(ErrorCode.OK);
+        assertThat(request(new VolumeCommand.TrashVolume(other, false, site.nowMs, 1000)))
+                .isEqualTo(ErrorCode.OVER_QUOTA);
+        site.backUp(schedule);
+        assertThat(request(cloneOfBase("c"))).isEqualTo(ErrorCode.OVER_QUOTA);
+    }
+
+    @Test
+    void ofTwoConcurrentRequestsOnlyOneGetsTheLastOfAQuota() {
+        start(6);
+        site.begin(schedule);
+        List<MetaCommand> entries =
+                site.snapshots(db).stream()
+                        .map(id -> Guarded.ifNeeded(protection(id, true), site.state))
+                        .toList();
+
+        assertThat(entries.stream().map(entry -> site.log(entry).code()))
+                .containsExactly(ErrorCode.OK, ErrorCode.OVER_QUOTA);
+    }
+}
