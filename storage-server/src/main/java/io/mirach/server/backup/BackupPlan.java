@@ -77,6 +77,17 @@ public record BackupPlan(
             long overdueMs,
             Optional<Schedule> schedule,
             Supplier<Optional<BackupJob>> job) {
+        Due numbered(long attempt) {
+            return new Due(
+                    new JobId(id.subject(), id.lane(), attempt),
+                    width,
+                    holder,
+                    pauseMs,
+                    overdueMs,
+                    schedule,
+                    job);
+        }
+
         static Due of(String subject, Lane lane, String store, Supplier<BackupJob> job) {
             return new Due(
                     idOf(subject, lane, store),

@@ -19,14 +19,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What the meta leader has heard from backup workers. No log holds it, and no safety rests on it:
- * it only keeps work from being done twice. Thread-safe.
+ * What the meta leader has heard from backup workers. No log holds it. It keeps work from being
+ * done twice, and gives each request the answer of a job that began after it. Thread-safe.
  */
 public final class Workers {
     private static final long SILENCE_MS = 30_000;
@@ -34,6 +34,8 @@ public final class Workers {
     private static final long LAST_RETRY_MS = 60_000;
     private static final long REPEAT_MS = 3_000;
     private static final long REMEMBER_MS = 3_600_000;
+    // Every JSON reader keeps such a number exact.
+    private static final long MAX_ATTEMPT = 1L << 53;
     // More than the HTTP server lets wait, which shares its places among callers.
     private static final int MAX_QUESTIONS = 1024;
 
@@ -68,13 +70,19 @@ public final class Workers {
      *
      * @param question empty if the plan has the job
      * @param worker empty if any will do
+     * @param given the job that answers it
      */
     private record Awaited(
             String subject,
             Optional<BackupJob> question,
             Optional<String> worker,
-            AtomicBoolean given,
+            AtomicReference<Optional<JobId>> given,
             CompletableFuture<String> answer) {}
+
+    /**
+     * @param attempt 0 for a backup
+     */
+    private record Picked(long atMs, long attempt) {}
 
     private record Kept(long atMs, CompletableFuture<String> job) {}
 
@@ -82,7 +90,7 @@ public final class Workers {
     private final Map<String, Kept> kept = new HashMap<>();
     private final Map<String, Heard> heard = new TreeMap<>();
     private final Map<String, Outcome> outcomes = new HashMap<>();
-    private final Map<String, Long> pickedAtMs = new HashMap<>();
+    private final Map<String, Picked> lastPicked = new HashMap<>();
     private final List<Awaited> awaited = new ArrayList<>();
     private CompletableFuture<Boolean> news = new CompletableFuture<>();
     private long term = Long.MIN_VALUE;
@@ -99,7 +107,7 @@ public final class Workers {
             listeningSinceMs = monotonicMs.getAsLong();
             heard.clear();
             outcomes.clear();
-            pickedAtMs.clear();
+            lastPicked.clear();
         }
         return this;
     }
@@ -168,7 +176,13 @@ public final class Workers {
                     ErrorCode.BACK_PRESSURED, "too many requests wait for a backup worker");
         }
         CompletableFuture<String> answer = new CompletableFuture<>();
-        awaited.add(new Awaited(subject, question, worker, new AtomicBoolean(), answer));
+        awaited.add(
+                new Awaited(
+                        subject,
+                        question,
+                        worker,
+                        new AtomicReference<>(Optional.empty()),
+                        answer));
         tell();
         return answer;
     }
@@ -176,7 +190,7 @@ public final class Workers {
     /** An earlier failure is neither shown nor delays the next job. */
     public synchronized void forget(String subject) {
         outcomes.remove(subject);
-        pickedAtMs.remove(subject);
+        lastPicked.remove(subject);
         tell();
     }
 
@@ -196,7 +210,7 @@ public final class Workers {
         running.forEach(job -> jobs.put(job.id(), job.progress()));
         heard.put(worker, new Heard(nowMs, jobs));
         outcomes.values().removeIf(outcome -> nowMs - outcome.atMs() > REMEMBER_MS);
-        pickedAtMs.values().removeIf(atMs -> nowMs - atMs > REMEMBER_MS);
+        lastPicked.values().removeIf(last -> nowMs - last.atMs() > REMEMBER_MS);
     }
 
     /**
@@ -256,10 +270,15 @@ public final class Workers {
             }
             admitted.add(id);
             if (ready.test(due)) {
-                picked.add(due);
-                pickedAtMs.put(id.subject(), nowMs);
-                own.running().put(id, new JobProgress(worker, 0, 0, Optional.empty()));
-                awaiting(id.subject()).forEach(each -> each.given().set(true));
+                // Random, since a report may outlast a leader. The log numbers a backup's attempts.
+                BackupPlan.Due given =
+                        due.schedule().isPresent()
+                                ? due
+                                : due.numbered(Scheduler.random().nextLong(1, MAX_ATTEMPT));
+                picked.add(given);
+                lastPicked.put(id.subject(), new Picked(nowMs, given.id().attempt()));
+                own.running().put(given.id(), new JobProgress(worker, 0, 0, Optional.empty()));
+                awaiting(id.subject()).forEach(each -> each.given().set(Optional.of(given.id())));
             }
         }
         return picked;
@@ -286,7 +305,8 @@ public final class Workers {
         if (begun || awaiting(subject).findAny().isPresent()) {
             return Long.MIN_VALUE;
         }
-        long triedMs = Math.max(dueSinceMs(due), pickedAtMs.getOrDefault(subject, Long.MIN_VALUE));
+        Picked last = lastPicked.get(subject);
+        long triedMs = Math.max(dueSinceMs(due), last == null ? Long.MIN_VALUE : last.atMs());
         return Math.max(triedMs, nowMs - due.overdueMs());
     }
 
@@ -350,7 +370,16 @@ public final class Workers {
         tell();
     }
 
+    private boolean isSuperseded(JobId job) {
+        Picked last = lastPicked.get(job.subject());
+        return last != null && last.attempt() != 0 && last.attempt() != job.attempt();
+    }
+
     synchronized void ended(String worker, JobId job, Optional<Problem> told, String answer) {
+        if (isSuperseded(job)) {
+            giveBack(worker, job);
+            return;
+        }
         Optional<Problem> problem = told.map(own -> attributed(worker, own));
         Set<String> failed = new HashSet<>();
         if (told.filter(own -> anotherMaySucceed(worker, job.subject(), own)).isPresent()) {
@@ -374,7 +403,7 @@ public final class Workers {
                 job.subject(),
                 new Outcome(monotonicMs.getAsLong(), retryMs, problem, failed, kept));
         awaiting(job.subject())
-                .filter(each -> each.given().get() && failed.isEmpty())
+                .filter(each -> each.given().get().equals(Optional.of(job)) && failed.isEmpty())
                 .forEach(
                         each ->
                                 problem.ifPresentOrElse(

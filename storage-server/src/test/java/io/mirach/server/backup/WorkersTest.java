@@ -3,6 +3,7 @@ package io.mirach.server.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.JobId;
 import io.mirach.model.backup.Problem;
 import java.util.List;
 import java.util.Optional;
@@ -10,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class WorkersTest {
     private final AtomicLong nowMs = new AtomicLong();
@@ -24,14 +27,20 @@ class WorkersTest {
         return workers.pick(worker, List.of(due), any -> true);
     }
 
+    private JobId take(String worker, BackupPlan.Due due) {
+        List<BackupPlan.Due> given = ask(worker, due);
+        assertThat(given).extracting(job -> job.id().subject()).containsExactly(due.id().subject());
+        return given.get(0).id();
+    }
+
     @Test
     void aJobGoesToAnotherWorkerAfterThirtySecondsOfSilence() {
         BackupPlan.Due job = due("schedule/1", BackupPlan.Lane.WHOLE, "paris");
-        assertThat(ask("one", job)).containsExactly(job);
+        take("one", job);
         nowMs.set(30_000);
         assertThat(ask("two", job)).isEmpty();
         nowMs.set(30_001);
-        assertThat(ask("two", job)).containsExactly(job);
+        take("two", job);
     }
 
     @Test
@@ -51,13 +60,29 @@ class WorkersTest {
     @Test
     void aPromotionDoesNotGoByAPollThatBeganBeforeIt() {
         BackupPlan.Due poll = due("follower/1", BackupPlan.Lane.STANDBY, "paris");
-        ask("one", poll);
+        JobId earlier = take("one", poll);
         CompletableFuture<String> next = workers.nextJob("follower/1");
-        workers.ended("one", poll.id(), Optional.empty(), "");
+        workers.ended("one", earlier, Optional.empty(), "");
         assertThat(next).isNotDone();
-        ask("one", poll);
-        workers.ended("one", poll.id(), Optional.empty(), "");
+        workers.ended("one", take("one", poll), Optional.empty(), "");
         assertThat(next).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void aPausedWorkersReportAnswersNoOtherJobInAnyTerm(long term) {
+        BackupPlan.Due poll = due("follower/1", BackupPlan.Lane.STANDBY, "paris");
+        JobId paused = take("one", poll);
+        nowMs.set(30_001);
+        CompletableFuture<String> next = workers.in(term).nextJob("follower/1");
+        JobId present = take("two", poll);
+
+        workers.ended("one", paused, Optional.empty(), "old");
+        assertThat(next).isNotDone();
+        workers.ended("two", present, Optional.empty(), "new");
+        assertThat(next).isCompletedWithValue("new");
+        workers.ended("one", paused, Optional.empty(), "old");
+        assertThat(workers.answer("follower/1", 1000)).contains("new");
     }
 
     @Test
@@ -66,13 +91,11 @@ class WorkersTest {
         Optional<Problem> noKey = Optional.of(new Problem("NO_SUCH_KEY", "no such file", ""));
         CompletableFuture<String> next = workers.nextJob("follower/1");
         ask("two");
-        ask("one", poll);
-        workers.ended("one", poll.id(), noKey, "");
+        workers.ended("one", take("one", poll), noKey, "");
         assertThat(next).isNotDone();
         assertThat(ask("one", poll)).isEmpty();
 
-        assertThat(ask("two", poll)).containsExactly(poll);
-        workers.ended("two", poll.id(), noKey, "");
+        workers.ended("two", take("two", poll), noKey, "");
         assertThat(next).isCompletedExceptionally();
         assertThat(workers.problem("follower/1").orElseThrow().message()).contains("worker two");
     }

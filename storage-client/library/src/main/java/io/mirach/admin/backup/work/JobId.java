@@ -7,7 +7,7 @@ import io.mirach.model.Printable;
  *
  * @param subject has one job at a time
  * @param lane a worker runs only so many jobs of one
- * @param attempt of a backup; else 0
+ * @param attempt tells the jobs of a subject apart: logged for a backup, else random
  */
 public record JobId(String subject, String lane, long attempt) {
     public JobId {
