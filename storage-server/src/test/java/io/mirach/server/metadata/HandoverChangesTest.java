@@ -47,6 +47,22 @@ class HandoverChangesTest {
     }
 
     @Test
+    void undoingADemotionMarksAllBackupsOfAFrozenChain() {
+        paris.change(new BackupChange.Demote(db, true));
+        paris.recoverMeta();
+
+        // The survivor may have missed the final backup, whatever its number.
+        assertThat(Reopening.toMark(paris.backups(), db).get("paris"))
+                .hasSize(2)
+                .anyMatch(
+                        mark ->
+                                mark.chain().equals(first.get(0).id().chain())
+                                        && mark.number() > 1L << 50);
+        paris.change(reopening());
+        assertThat(paris.attach(db)).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
     void aSplitBrainOutlastsARecoveryUntilItIsDismissed() {
         paris.publish(schedule, paris.begin(schedule), Optional.of(RIVAL));
         paris.recoverMeta();
