@@ -83,6 +83,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on backup stores record the identity and names of each chain's volume. */
     public static final int CHAIN_RECORDS = 5;
 
+    /** From this level on a recovery withdraws a waiting promotion, and standbys keep own tags. */
+    public static final int TRACKED_STANDBYS = 6;
+
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
 

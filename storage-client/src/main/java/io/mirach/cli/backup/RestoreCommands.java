@@ -6,6 +6,7 @@ import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.work.Problems;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
@@ -14,6 +15,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -58,7 +60,10 @@ final class RestoreCommands {
 
     @Command(
             name = "cancel",
-            description = "Cancel a running restore and delete its incomplete volume.",
+            description = {
+                "Cancel a running restore and delete its incomplete volume.",
+                "After 'cluster recover' the volume is kept, since it may have been in use."
+            },
             footer = {"", "Example:", "  mirach backup cancel db-look"})
     static final class Cancel extends ChangeCommand {
         @Parameters(paramLabel = "VOLUME", description = "The volume that is being restored.")
@@ -92,14 +97,36 @@ final class RestoreCommands {
 
         @Override
         protected String check(AdminClient client) {
-            return "cancel the restore of volume " + running(new BackupClient(client)).volume();
+            RestoreView restore = running(new BackupClient(client));
+            return "cancel the restore of volume "
+                    + restore.volume()
+                    + (restore.problem().equals(Optional.of(Problems.SUSPENDED_RESTORE))
+                            ? ", and open the volume as it is"
+                            : "");
         }
 
         @Override
         protected void change(AdminClient client, PrintWriter out) {
             BackupClient backups = new BackupClient(client);
-            backups.cancelRestore(running(backups).id());
-            out.println("the restore of volume " + volume + " is cancelled");
+            long id = running(backups).id();
+            backups.cancelRestore(id);
+            Optional<RestoreView> after =
+                    backups.restores().stream().filter(each -> each.id() == id).findFirst();
+            String restore = "the restore of volume " + volume;
+            if (after.isEmpty()) {
+                // Only a suspended restore is forgotten when it ends.
+                out.println(
+                        restore
+                                + " is cancelled, but the volume is kept and may be incomplete: the metadata group was recovered during the restore");
+                out.println(
+                        "unless it was in use before that, run 'mirach volume rm "
+                                + volume
+                                + "' and restore again");
+            } else if (after.get().problem().isEmpty()) {
+                out.println(restore + " had already finished, so the volume is kept");
+            } else {
+                out.println(restore + " is cancelled");
+            }
         }
     }
 }

@@ -412,6 +412,10 @@ final class StandbyCommands {
             backups.stopStandby(standby.id());
             awaitOpen(backups, standby);
             out.println("standby " + names(standby) + " is stopped");
+            if (standby.state() == StandbyView.State.SUSPENDED) {
+                out.println(
+                        "its volumes may hold a partially applied backup, since the metadata group was recovered");
+            }
         }
     }
 }

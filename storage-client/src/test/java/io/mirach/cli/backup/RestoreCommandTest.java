@@ -7,6 +7,7 @@ import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.backup.work.Problems;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
 import io.mirach.cli.CommandProvider;
@@ -85,6 +86,50 @@ class RestoreCommandTest extends CliOnFakeServer {
                 .map(Object::toString)
                 .filter(request -> request.contains("atMs"))
                 .toList();
+    }
+
+    private static RestoreView running(Optional<Problem> problem) {
+        return new RestoreView(
+                VOLUME.id(),
+                "copy",
+                "default",
+                "paris",
+                new BackupId(chain("a"), 1),
+                1,
+                RestoreView.State.RUNNING,
+                Optional.empty(),
+                problem);
+    }
+
+    private String cancel(RestoreView before, RestoreView... after) {
+        server.on("GET /v1/restores", List.of(before))
+                .on("GET /v1/restores", List.of(after))
+                .on("DELETE /v1/restores/" + VOLUME.id(), "");
+        return run("backup", "cancel", "copy").out();
+    }
+
+    @Test
+    void aCancelledRestoreKeepsNoVolume() {
+        assertThat(
+                        cancel(
+                                running(Optional.empty()),
+                                running(
+                                        Optional.of(
+                                                new Problem("CONFLICT", "it was cancelled", "")))))
+                .contains("is cancelled")
+                .doesNotContain("kept");
+    }
+
+    @Test
+    void cancellingTooLateSaysSo() {
+        assertThat(cancel(running(Optional.empty()), done("copy", "a")))
+                .contains("had already finished");
+    }
+
+    @Test
+    void cancellingAfterARecoverySaysThatTheVolumeIsKept() {
+        assertThat(cancel(running(Optional.of(Problems.SUSPENDED_RESTORE))))
+                .contains("kept and may be incomplete", "mirach volume rm copy");
     }
 
     @Test

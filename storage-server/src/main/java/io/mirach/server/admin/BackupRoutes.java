@@ -264,7 +264,9 @@ final class BackupRoutes {
                         (admin, request) ->
                                 admin.backupDesk().reports().restore(number(request, "id")));
         routes.delete(BackupPaths.RESTORE, Permission.CHANGE_VOLUMES)
-                .named("cancelRestore", "Cancel a restore, and delete its volume")
+                .named(
+                        "cancelRestore",
+                        "Cancel a restore, and delete its volume unless the metadata was recovered")
                 .does(
                         (admin, request) ->
                                 admin.followerAdmin().cancelRestore(number(request, "id")));

@@ -119,7 +119,15 @@ final class BackupSite {
 
     /** The placement groups do all that they are told. */
     void settle() {
-        long version = state.version();
+        long version;
+        do {
+            version = state.version();
+            step();
+        } while (state.version() != version);
+    }
+
+    /** They do one thing for each volume. */
+    void step() {
         for (VolumeId id : image().volumes().keySet()) {
             Volume volume = volume(id);
             VolumeAccess access = image().accessTo(id);
@@ -137,9 +145,6 @@ final class BackupSite {
             } else if (volume.lifecycle().size().pendingBytes().isPresent()) {
                 log(new VolumeCommand.VolumeResized(id, volume.lifecycle().size().version()));
             }
-        }
-        if (state.version() != version) {
-            settle();
         }
     }
 

@@ -63,6 +63,7 @@ class RecoveredFieldsTest {
         a Raft group begins: PlacementGroup.raftGroupId PlacementGroup.state ReplicaSet.move GroupRecovery.discards
         it is unverified: PlacementGroup.proofs ScrubTimes.scrubbedAtMs ScrubTimes.orderedAtMs
         backup jobs start over: Follower.attempt Split.common
+        a promotion is withdrawn: Follower.phase Follower.promotion Follower.problem
         """;
 
     private static MetaState filled(boolean trashed) throws ReflectiveOperationException {

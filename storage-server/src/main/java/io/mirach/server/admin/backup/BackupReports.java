@@ -10,13 +10,13 @@ import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.admin.backup.UnprotectedView;
 import io.mirach.admin.backup.VolumeBackupsView;
+import io.mirach.admin.backup.work.Problems;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.Problem;
-import io.mirach.protocol.ErrorCode;
 import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.backup.KeyReports;
 import io.mirach.server.backup.KeySurveys;
@@ -341,14 +341,17 @@ public final class BackupReports {
                 follower.problem().isPresent() ? RestoreView.State.FAILED : RestoreView.State.DONE;
         Optional<Problem> problem =
                 follower.phase() == Follower.Phase.SUSPENDED
-                        ? Optional.of(
-                                new Problem(
-                                        ErrorCode.CONFLICT.name(),
-                                        "the meta group was recovered, so it is not known whether this restore was done",
-                                        "cancel it, which opens the volume as it is; unless that was in use, delete it and restore again"))
+                        ? Optional.of(Problems.SUSPENDED_RESTORE)
                         : follower.problem()
                                 .map(this::told)
-                                .or(() -> problem(subject).filter(any -> !over));
+                                .or(
+                                        () ->
+                                                problem(subject)
+                                                        .filter(
+                                                                any ->
+                                                                        follower.phase()
+                                                                                == Follower.Phase
+                                                                                        .FOLLOWING));
         return new RestoreView(
                 member.volume().value(),
                 volumeOf(member).map(Volume::name).orElse(member.name()),

@@ -50,10 +50,7 @@ final class Promotions {
                                         + missing));
     }
 
-    /**
-     * @param awaitOpen returns once the volumes have opened
-     */
-    PromotionView promote(Follower begun, PromoteRequest request, Runnable awaitOpen) {
+    PromotionView promote(Follower begun, PromoteRequest request) {
         Optional<SourceState> seen = Optional.empty();
         if (request.now() || begun.phase() != Follower.Phase.FOLLOWING) {
             desk.workers()
@@ -67,6 +64,12 @@ final class Promotions {
                         image -> FollowerChanges.isSettled(image, begun.volumes()),
                         FollowerAdmin.SEAL_MS);
         Follower standby = desk.backups().follower(begun.id());
+        if (begun.opening() && !standby.opening()) {
+            // The promotion that this request repeats was withdrawn, so it has yet to catch up.
+            throw CatchUp.notReady();
+        }
+        StandbyOpening opening = new StandbyOpening(desk, standby);
+        opening.requireGroups();
         List<Backup> held = seen.map(state -> confirmed(standby, state)).orElse(standby.backups());
         Optional<Problem> missing = missingVolumes(held);
         if (missing.isPresent() && !request.now()) {
@@ -89,11 +92,11 @@ final class Promotions {
                         standby.numbers(),
                         desk.time().toSchedule(),
                         Scheduler.randomId());
-        desk.change(
+        opening.order(
                 Handovers.areInForce(desk) ? new BackupChange.PromoteAwaitingKeys(order) : order);
-        awaitOpen.run();
         warnOfMissingKeys(standby);
         announce(standby, seen.isPresent());
+        opening.requireUnrecovered();
         return new PromotionView(members, caughtUp, warnings);
     }
 

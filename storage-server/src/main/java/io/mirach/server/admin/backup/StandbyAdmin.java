@@ -16,13 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 
 /** Standbys are created, promoted and stopped. */
 public final class StandbyAdmin {
-
-    private static final long OPEN_MS = 20_000;
-
     private final BackupDesk desk;
     private final FollowerAdmin followers;
 
@@ -62,6 +58,7 @@ public final class StandbyAdmin {
                     .withRemedy("create new volumes with --prefix, without --fail-back");
         }
         Follower follower = followers.follow(store.name(), true, targets);
+        StandbyOpening.track(desk, follower);
         return desk.reports().standby(follower).with(set.stream().map(Chosen::view).toList());
     }
 
@@ -72,26 +69,14 @@ public final class StandbyAdmin {
     }
 
     public PromotionView promote(long id, PromoteRequest request) {
-        return new Promotions(desk).promote(standby(id), request, () -> awaitOpen(id));
+        return new Promotions(desk).promote(standby(id), request);
     }
 
     public void stopStandby(long id) {
-        standby(id);
-        desk.change(
-                Handovers.areInForce(desk)
-                        ? new BackupChange.StopStandby(id)
-                        : new BackupChange.StopFollowing(id));
-        awaitOpen(id);
-    }
-
-    private void awaitOpen(long id) {
-        BooleanSupplier open = () -> !desk.leader().state().backups().followers().containsKey(id);
-        desk.leader().settled(image -> open.getAsBoolean(), OPEN_MS);
-        if (!open.getAsBoolean()) {
-            throw new MirachException(
-                            ErrorCode.TIMEOUT,
-                            "the order stands, and the volumes open once their placement groups answer")
-                    .withRemedy("mirach status");
-        }
+        new StandbyOpening(desk, standby(id))
+                .order(
+                        Handovers.areInForce(desk)
+                                ? new BackupChange.StopStandby(id)
+                                : new BackupChange.StopFollowing(id));
     }
 }

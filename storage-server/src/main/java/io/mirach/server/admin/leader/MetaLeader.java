@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -254,6 +255,11 @@ public final class MetaLeader {
         while (meta.leads() && !observations.complete(map.image())) {
             observations.awaitNews(POLL_HEARTBEATS_MS);
         }
+    }
+
+    /** As far as heartbeats show. */
+    public boolean hasLeader(UUID raftGroupId) {
+        return observations.leader(raftGroupId).isPresent();
     }
 
     public ClusterReports reports(ClusterImage image) {

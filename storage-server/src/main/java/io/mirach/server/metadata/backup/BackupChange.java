@@ -44,6 +44,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(
             value = BackupChange.PromoteAwaitingKeys.class,
             name = "promote-awaiting-keys"),
+    @JsonSubTypes.Type(value = BackupChange.TrackStandby.class, name = "track-standby"),
     @JsonSubTypes.Type(value = BackupChange.StopStandby.class, name = "stop-standby"),
     @JsonSubTypes.Type(value = BackupChange.StopFollowing.class, name = "stop-following"),
     @JsonSubTypes.Type(value = BackupChange.AddKey.class, name = "add-key"),
@@ -298,6 +299,20 @@ public sealed interface BackupChange {
         @Override
         public long applyTo(Edit edit) {
             FollowerChanges.stopAndRemember(edit, id);
+            return 0;
+        }
+    }
+
+    /** Makes a standby {@link Follower#tracked}. */
+    record TrackStandby(long id) implements BackupChange {
+        @Override
+        public int level() {
+            return ClusterLevel.TRACKED_STANDBYS;
+        }
+
+        @Override
+        public long applyTo(Edit edit) {
+            Opening.track(edit, edit.backups().follower(id));
             return 0;
         }
     }

@@ -7,6 +7,7 @@ import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.HeldBackup;
 import io.mirach.model.backup.Problem;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -56,6 +57,7 @@ public record Follower(
      * @param name and project of the volume when it began to follow
      * @param snapshots its schedule of them, which rests meanwhile
      * @param coming what was checked, while its snapshot is being taken
+     * @param inherited the tags that it had from its source when it was tracked; from level 6 on
      */
     public record Member(
             VolumeId volume,
@@ -63,9 +65,14 @@ public record Follower(
             String project,
             Optional<SnapshotSchedule> snapshots,
             Content content,
-            Optional<Content> coming) {
+            Optional<Content> coming,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Map<String, String>> inherited) {
         Member with(Content next, Optional<Content> nextComing) {
-            return new Member(volume, name, project, snapshots, next, nextComing);
+            return new Member(volume, name, project, snapshots, next, nextComing, inherited);
+        }
+
+        Member inheriting(Map<String, String> tags) {
+            return new Member(volume, name, project, snapshots, content, coming, Optional.of(tags));
         }
 
         Stream<Long> held() {
@@ -96,6 +103,21 @@ public record Follower(
 
     public boolean checked() {
         return members.stream().allMatch(member -> member.content().checked());
+    }
+
+    /**
+     * Whether a recovery withdraws its promotion, and its volumes keep their own tags. Entries
+     * about other standbys keep the effect that they have below level 6.
+     */
+    public boolean tracked() {
+        return members.stream().allMatch(member -> member.inherited().isPresent());
+    }
+
+    public boolean opening() {
+        return switch (phase) {
+            case FOLLOWING, OVER, SUSPENDED -> false;
+            case FENCING, ROLLING_BACK, SHRINKING -> true;
+        };
     }
 
     public boolean sealing() {
@@ -136,6 +158,11 @@ public record Follower(
     Follower in(Phase next) {
         return new Follower(
                 id, store, standby, next, attempt, Optional.empty(), members, promotion, problem);
+    }
+
+    /** As before it was told to end. */
+    Follower resumed() {
+        return ending(Optional.empty(), Optional.empty()).in(Phase.FOLLOWING);
     }
 
     Follower ending(Optional<Promotion> promoted, Optional<Problem> failure) {

@@ -101,6 +101,7 @@ public final class FollowerChanges {
                 volume.project(),
                 volume.lifecycle().schedule(),
                 content,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -362,14 +363,7 @@ public final class FollowerChanges {
                                                         member.content().whole()),
                                                 Optional.empty()))
                         .toList();
-        boolean restored =
-                !follower.standby()
-                        && follower.phase() == Follower.Phase.FENCING
-                        && follower.problem().isEmpty();
-        Follower next =
-                (restored ? follower.in(Follower.Phase.FOLLOWING) : follower)
-                        .with(members)
-                        .claimed(Optional.empty());
+        Follower next = Opening.withdrawn(follower).with(members).claimed(Optional.empty());
         edit.releasing(follower.volumes(), () -> edit.set(edit.backups().with(next)));
     }
 

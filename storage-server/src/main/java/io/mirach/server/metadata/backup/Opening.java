@@ -11,6 +11,7 @@ import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.SavedVolume;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -35,14 +36,61 @@ final class Opening {
         }
     }
 
+    /**
+     * For a follower whose check no longer counts. If its volumes were to open as a backup, it goes
+     * back to a worker, whichever step it has reached. A stop or a failure names no backup, and
+     * goes on.
+     */
+    static Follower withdrawn(Follower follower) {
+        boolean namesBackup =
+                follower.standby()
+                        ? follower.promotion().isPresent() && follower.tracked()
+                        : follower.problem().isEmpty();
+        return follower.opening() && namesBackup ? follower.resumed() : follower;
+    }
+
+    static void track(Edit edit, Follower standby) {
+        if (standby.tracked()) {
+            return;
+        }
+        List<Follower.Member> members = new ArrayList<>();
+        for (Follower.Member member : standby.members()) {
+            // A suspended standby may have lost a volume.
+            members.add(
+                    member.inheriting(
+                            edit.image()
+                                    .volumes()
+                                    .find(member.volume())
+                                    .map(volume -> StandbyTags.shared(volume, member))
+                                    .orElse(Map.of())));
+        }
+        edit.set(edit.backups().with(standby.with(List.copyOf(members))));
+    }
+
     private static boolean isAtRest(ClusterImage image, Follower follower) {
-        return switch (follower.phase()) {
-            case FOLLOWING, OVER, SUSPENDED -> false;
-            case FENCING, ROLLING_BACK, SHRINKING ->
-                    FollowerChanges.isSettled(image, follower.volumes())
-                            && follower.volumes().stream()
-                                    .allMatch(volume -> image.accessTo(volume).admitted());
-        };
+        return follower.opening()
+                && FollowerChanges.isSettled(image, follower.volumes())
+                && follower.volumes().stream()
+                        .allMatch(volume -> image.accessTo(volume).admitted());
+    }
+
+    /** A withdrawn promotion may have shrunk a volume below the snapshot that it goes back to. */
+    private static boolean regrow(Edit edit, Follower follower) {
+        boolean grown = false;
+        for (Follower.Member member : follower.members()) {
+            Volume volume = edit.volume(member.volume());
+            long neededBytes =
+                    member.content()
+                            .whole()
+                            .flatMap(volume::snapshot)
+                            .map(Snapshot::sizeBytes)
+                            .orElse(0L);
+            if (neededBytes > volume.sizeBytes()) {
+                edit.resize(volume.id(), neededBytes);
+                grown = true;
+            }
+        }
+        return grown;
     }
 
     private static void step(Edit edit, Follower follower) {
@@ -51,6 +99,9 @@ final class Opening {
             return;
         }
         boolean fenced = follower.phase() == Follower.Phase.FENCING;
+        if (fenced && follower.tracked() && regrow(edit, follower)) {
+            return;
+        }
         for (Follower.Member member : follower.members()) {
             // If a fallback could not be taken, nothing was written.
             member.content()
@@ -125,7 +176,8 @@ final class Opening {
                                 member.content().checked()
                                         ? life.with(
                                                 new VolumeLabels(
-                                                        volume.project(), saved.labels().tags()))
+                                                        volume.project(),
+                                                        StandbyTags.atOpening(volume, member)))
                                         : life));
     }
 

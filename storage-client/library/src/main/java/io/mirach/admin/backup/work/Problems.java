@@ -7,6 +7,13 @@ import java.util.stream.Stream;
 
 /** Failures as workers tell them, and back. */
 public final class Problems {
+    /** The command line knows such a restore by this. */
+    public static final Problem SUSPENDED_RESTORE =
+            new Problem(
+                    ErrorCode.CONFLICT.name(),
+                    "the meta group was recovered, so it is not known whether this restore was done",
+                    "cancel it, which opens the volume as it is; unless that was in use, delete it and restore again");
+
     private Problems() {}
 
     public static Problem of(MirachException failure) {

@@ -1,0 +1,137 @@
+package io.mirach.server.admin.backup;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Follower;
+import io.mirach.server.metadata.backup.StandbyTags;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Orders a standby's promotion or stop, and waits until its volumes open. Below level 6 the log
+ * does not track a standby, so this does what a leader can do alone. For one request.
+ */
+final class StandbyOpening {
+    private static final long OPEN_MS = 20_000;
+
+    private final BackupDesk desk;
+    private final Follower standby;
+    private final ClusterImage before;
+    private final Map<PlacementGroupId, UUID> raftGroups = new TreeMap<>();
+
+    StandbyOpening(BackupDesk desk, Follower standby) {
+        this.desk = desk;
+        this.standby = standby;
+        this.before = desk.leader().wholeImage();
+        standby.volumes().stream()
+                .flatMap(id -> before.volumes().find(id).stream())
+                .flatMap(volume -> volume.slots().stream())
+                .distinct()
+                .map(before.placementGroups()::get)
+                .forEach(group -> raftGroups.put(group.id(), group.raftGroupId()));
+    }
+
+    private static boolean canTrack(BackupDesk desk) {
+        return desk.leader().level().inForce() >= ClusterLevel.TRACKED_STANDBYS;
+    }
+
+    static void track(BackupDesk desk, Follower standby) {
+        // A dry run would end here, before the change that it is about.
+        if (canTrack(desk) && !standby.tracked() && !desk.leader().isDryRun()) {
+            desk.change(new BackupChange.TrackStandby(standby.id()));
+        }
+    }
+
+    /** An untracked promotion cannot be withdrawn, so it must not wait for a recovery. */
+    void requireGroups() {
+        if (canTrack(desk) || standby.phase() != Follower.Phase.FOLLOWING) {
+            return;
+        }
+        raftGroups.forEach(
+                (group, raftGroup) -> {
+                    if (!desk.leader().hasLeader(raftGroup)) {
+                        throw new MirachException(
+                                        ErrorCode.VOLUME_NOT_READY,
+                                        "the standby's " + group + " has no leader")
+                                .withRemedy("see 'mirach status', then repeat the command");
+                    }
+                });
+    }
+
+    void order(BackupChange ending) {
+        track(desk, standby);
+        desk.change(ending);
+        desk.leader().settled(image -> !waits(), OPEN_MS);
+        if (waits()) {
+            throw new MirachException(
+                            ErrorCode.TIMEOUT,
+                            "the order stands, and the volumes open once their placement groups answer")
+                    .withRemedy(
+                            "mirach status; after 'mirach pg recover', see 'mirach standby ls'");
+        }
+        if (present().isPresent()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "the promotion is withdrawn, since a placement group was recovered")
+                    .withRemedy("repeat the command, which checks the volumes again");
+        }
+        if (!canTrack(desk)) {
+            standby.members().stream()
+                    .filter(member -> member.content().checked())
+                    .forEach(this::putTagsBack);
+        }
+    }
+
+    private Optional<Follower> present() {
+        return Optional.ofNullable(desk.leader().state().backups().followers().get(standby.id()));
+    }
+
+    private boolean waits() {
+        return present().filter(Follower::opening).isPresent();
+    }
+
+    private void putTagsBack(Follower.Member member) {
+        Volume was = before.volumes().get(member.volume());
+        Map<String, String> tags = StandbyTags.ifTracked(was, member);
+        Map<String, String> restored = member.content().backup().volume().labels().tags();
+        if (!tags.equals(restored)) {
+            List<String> surplus =
+                    restored.keySet().stream()
+                            .filter(key -> !tags.containsKey(key))
+                            .sorted()
+                            .toList();
+            desk.leader()
+                    .change(
+                            new VolumeCommand.SetLabels(
+                                    was.id(),
+                                    new VolumeLabels.Change(Optional.empty(), tags, surplus)));
+        }
+    }
+
+    /** For the answer that names the volumes' backups. */
+    void requireUnrecovered() {
+        for (PlacementGroup group : desk.leader().wholeImage().placementGroups().values()) {
+            if (!raftGroups
+                    .getOrDefault(group.id(), group.raftGroupId())
+                    .equals(group.raftGroupId())) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "the volumes are open, but may differ from their backups, since "
+                                        + group.id()
+                                        + " was recovered meanwhile")
+                        .withRemedy("do not use them; run 'mirach backup restore' instead");
+            }
+        }
+    }
+}
