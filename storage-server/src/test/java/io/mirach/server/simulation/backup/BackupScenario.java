@@ -112,6 +112,12 @@ public final class BackupScenario {
         always(2, onStandby(standbys::stop));
         sometimes(5, onDisk(disk -> handOver(disk, false)));
         sometimes(7, onDisk(disk -> handOver(disk, true)));
+        Openings openings = new Openings(stage, volumes, standbys, faults);
+        sometimes(3, onBackup(openings::restore));
+        sometimes(3, onDisk(openings::promote));
+        sometimes(2, onDisk(openings::reopen));
+        sometimes(2, onDisk(openings::promoteBehindLateWorker));
+        sometimes(1, stage.officer::mislay);
         sometimes(5, onDisk(volumes::rename));
         sometimes(2, onDisk(volumes::delete));
         sometimes(2, onDisk(volumes::resize));

@@ -100,6 +100,20 @@ final class KeyOfficer {
                 .forEach(key -> check(site, site.keys().rotate(key.name())));
     }
 
+    /** One or all of a site's workers lack their key files, until {@link #distribute}. */
+    void mislay(Site site) {
+        List<WorkerHost> hosts = stage.hostsOf(site).subList(stage.world.chance(0.3) ? 1 : 0, 2);
+        stage.tries(
+                "mislay keys",
+                hosts,
+                () -> {
+                    for (WorkerHost host : hosts) {
+                        KeyFiles files = new KeyFiles(host.keys);
+                        owners.keySet().forEach(key -> files.fileOf(key).toFile().delete());
+                    }
+                });
+    }
+
     void distribute() {
         owners.keySet()
                 .forEach(key -> stage.hosts.forEach(host -> copy(key, new KeyFiles(host.keys))));
@@ -161,7 +175,7 @@ final class KeyOfficer {
 
     private static List<String> versions(KeyFiles files, String key) {
         try {
-            return Files.readAllLines(files.fileOf(key));
+            return Files.exists(files.fileOf(key)) ? Files.readAllLines(files.fileOf(key)) : List.of();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

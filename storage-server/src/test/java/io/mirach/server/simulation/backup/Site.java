@@ -1,5 +1,6 @@
 package io.mirach.server.simulation.backup;
 
+import java.util.function.Predicate;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
@@ -65,6 +66,9 @@ final class Site {
 
     /** The ids of the snapshots that existed at any recovery. */
     final Set<Long> recoveredSnapshots = new HashSet<>();
+
+    /** Whether the placement groups take a volume's next step. */
+    Predicate<VolumeId> answers = volume -> true;
 
     private final String name;
     private final Map<VolumeId, Content> heads = new HashMap<>();
@@ -191,7 +195,7 @@ final class Site {
         heads.put(volume.id(), head.resized(volume.sizeBytes()));
     }
 
-    private void settle() {
+    void settle() {
         long version;
         do {
             version = image().version();
@@ -202,6 +206,7 @@ final class Site {
                                     image().volumes()
                                             .find(id)
                                             .flatMap(this::nextStep)
+.filter(step -> answers.test(id))
                                             .ifPresent(log::log));
         } while (version != image().version());
     }

@@ -1,5 +1,8 @@
 package io.mirach.server.simulation.backup;
 
+import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.model.VolumeLabels;
+import java.util.Map;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.PromoteRequest;
 import io.mirach.admin.backup.PromotionView;
@@ -73,7 +76,9 @@ final class Standbys {
                 "stop standby",
                 show(site, standby),
                 () -> {
-                    site.standbys().stopStandby(standby.id());
+Runnable requireTags = tag(site, standby);
+site.standbys().stopStandby(standby.id());
+requireTags.run();
                     if (world.chance(0.7)) {
                         create(site, standby.volumes().get(0).volume(), true);
                     }
@@ -133,7 +138,9 @@ final class Standbys {
                 show(site, standby),
                 () -> owed,
                 () -> {
-                    PromotionView done = site.standbys().promote(standby.id(), request);
+Runnable requireTags = tag(site, standby);
+PromotionView done = site.standbys().promote(standby.id(), request);
+requireTags.run();
                     List<Taken> given = new ArrayList<>();
                     for (StandbyView.Member member : done.volumes()) {
                         StandbyView.Held held = member.holds().orElseThrow();
@@ -171,6 +178,25 @@ final class Standbys {
                     }
                 });
         return opened;
+    }
+
+    /** Sometimes tags a standby's volume. Returns the check that it still has the tag. */
+    private Runnable tag(Site site, StandbyView standby) {
+        if (world.chance(0.8)) {
+            return () -> {};
+        }
+        String name = world.oneOf(standby.volumes()).volume();
+        String owner = "team-" + stage.nextNumber();
+        site.log(
+                new VolumeCommand.SetLabels(
+                        site.idOf(name),
+                        new VolumeLabels.Change(Optional.empty(), Map.of("owner", owner), List.of())));
+        return () ->
+                Entitlement.require(
+                        site.image().volumeNamed(name).stream()
+                                .allMatch(volume -> volume.lifecycle().labels().has("owner=" + owner)),
+                        "%s has lost its own tag",
+                        name);
     }
 
     private static String show(Site site, StandbyView standby) {

@@ -135,7 +135,10 @@ final class Volumes {
 
     /** The largest size has several regions. */
     void resize(Disk disk) {
-        long sizeBytes = world.oneOf(List.of(1, 2, 2048)) * MIB;
+        resize(disk, world.oneOf(List.of(1, 2, 2048)) * MIB);
+    }
+
+    void resize(Disk disk, long sizeBytes) {
         stage.tries(
                 "resize",
                 disk + " to " + sizeBytes,

@@ -1,5 +1,8 @@
 package io.mirach.server.simulation.backup;
 
+import io.mirach.admin.backup.work.JobId;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobReport;
 import io.mirach.admin.backup.work.JobStep;
@@ -27,6 +30,11 @@ final class WorkerHost {
     final Path keys;
     boolean reachesStore = true;
     long storeDelayNanos;
+
+    /** The worker stalls at such a report, and leaves its delivery to the caller. */
+    Predicate<JobReport> pausesAt = report -> false;
+
+    Consumer<JobId> onJob = job -> {};
 
     private final World world;
     private final Ledger ledger;
@@ -60,6 +68,11 @@ final class WorkerHost {
     /** After that many changes in the store or the log; 0 for never. */
     void failAfter(int changes) {
         changesUntilFault = changes;
+    }
+
+    void unwatch() {
+        pausesAt = report -> false;
+        onJob = job -> {};
     }
 
     boolean isHealthy() {
@@ -101,13 +114,17 @@ final class WorkerHost {
                 return;
             }
             if (world.chance(0.3)) {
-                world.trace("stalls");
-                process.freeze(STALL_NANOS);
-                stalledUntilNanos = world.now() + STALL_NANOS;
+stall();
             } else {
                 world.trace("crashes");
                 stop();
             }
+        }
+
+        private void stall() {
+            world.trace("stalls");
+            process.freeze(STALL_NANOS);
+            stalledUntilNanos = world.now() + STALL_NANOS;
         }
 
         @Override
@@ -125,6 +142,7 @@ final class WorkerHost {
             }
             requireAlive();
             for (WorkView.Given given : work.jobs()) {
+onJob.accept(given.id());
                 if (given.job() instanceof BackupJob.BackUp job) {
                     ledger.begun(site, job);
                 }
@@ -135,7 +153,11 @@ final class WorkerHost {
         @Override
         public void report(JobReport report) {
             requireAlive();
-            site.desk().report(report);
+if (pausesAt.test(report)) {
+stall();
+return;
+}
+site.desk().report(report);
             if (report.step().orElse(null) instanceof JobStep.Published published) {
                 ledger.acknowledged(site, published.schedule());
             }
