@@ -72,7 +72,7 @@ final class BackupSite {
         return done.reply();
     }
 
-    private void become(MetaState next) {
+    void become(MetaState next) {
         MetaRecords.Changes changes = MetaRecords.between(state, next);
         changes.deletes().forEach(stored::remove);
         stored.putAll(changes.puts());

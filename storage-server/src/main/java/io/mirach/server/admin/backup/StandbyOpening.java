@@ -1,5 +1,7 @@
 package io.mirach.server.admin.backup;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
@@ -38,7 +40,7 @@ final class StandbyOpening {
                 .flatMap(id -> before.volumes().find(id).stream())
                 .flatMap(volume -> volume.slots().stream())
                 .distinct()
-                .map(before.placementGroups()::get)
+                .map(id -> requireNonNull(before.placementGroups().get(id)))
                 .forEach(group -> raftGroups.put(group.id(), group.raftGroupId()));
     }
 
@@ -70,6 +72,8 @@ final class StandbyOpening {
     }
 
     void order(BackupChange ending) {
+        // Asked first, since the level may rise while the volumes open.
+        boolean tracked = canTrack(desk);
         track(desk, standby);
         desk.change(ending);
         desk.leader().settled(image -> !waits(), OPEN_MS);
@@ -86,7 +90,7 @@ final class StandbyOpening {
                             "the promotion is withdrawn, since a placement group was recovered")
                     .withRemedy("repeat the command, which checks the volumes again");
         }
-        if (!canTrack(desk)) {
+        if (!tracked) {
             standby.members().stream()
                     .filter(member -> member.content().checked())
                     .forEach(this::putTagsBack);
@@ -102,7 +106,7 @@ final class StandbyOpening {
     }
 
     private void putTagsBack(Follower.Member member) {
-        Volume was = before.volumes().get(member.volume());
+        Volume was = before.volumes().find(member.volume()).orElseThrow();
         Map<String, String> tags = StandbyTags.ifTracked(was, member);
         Map<String, String> restored = member.content().backup().volume().labels().tags();
         if (!tags.equals(restored)) {
@@ -121,17 +125,25 @@ final class StandbyOpening {
 
     /** For the answer that names the volumes' backups. */
     void requireUnrecovered() {
+        // The request repeats an untracked promotion, whose check a recovery has voided.
+        if (standby.opening() && !standby.checked()) {
+            throw recovered("a placement group");
+        }
         for (PlacementGroup group : desk.leader().wholeImage().placementGroups().values()) {
             if (!raftGroups
                     .getOrDefault(group.id(), group.raftGroupId())
                     .equals(group.raftGroupId())) {
-                throw new MirachException(
-                                ErrorCode.CONFLICT,
-                                "the volumes are open, but may differ from their backups, since "
-                                        + group.id()
-                                        + " was recovered meanwhile")
-                        .withRemedy("do not use them; run 'mirach backup restore' instead");
+                throw recovered(group.id().toString());
             }
         }
+    }
+
+    private static MirachException recovered(String group) {
+        return new MirachException(
+                        ErrorCode.CONFLICT,
+                        "the volumes are open, but may differ from their backups, since "
+                                + group
+                                + " was recovered meanwhile")
+                .withRemedy("do not use them; run 'mirach backup restore' instead");
     }
 }
