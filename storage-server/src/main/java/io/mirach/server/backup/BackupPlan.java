@@ -475,6 +475,7 @@ public record BackupPlan(
 
     private BackupJob upkeep(Chain chain, BackupJob.Chore chore, long number) {
         boolean running = backups.scheduleOf(chain.id()).flatMap(Schedule::run).isPresent();
+        long newest = chain.newest().map(Chain.Kept::number).orElse(0L);
         return new BackupJob.Upkeep(
                 backups.store(chain.store()),
                 chain.id(),
@@ -484,7 +485,8 @@ public record BackupPlan(
                 chore == BackupJob.Chore.UNPUBLISH
                         ? chain.expired()
                         : chain.kept().stream().map(Chain.Kept::number).toList(),
-                chain.lastNumber() - (running ? 1 : 0),
+                // A frozen chain may keep backups that only its store remembered.
+                Math.max(chain.lastNumber() - (running ? 1 : 0), newest),
                 chain.kept().stream().mapToLong(Chain.Kept::lockedUntilMs).max().orElse(0),
                 sampleFor(chain),
                 chain.damaged());

@@ -403,7 +403,7 @@ public final class Workers {
                 job.subject(),
                 new Outcome(monotonicMs.getAsLong(), retryMs, problem, failed, kept));
         awaiting(job.subject())
-                .filter(each -> each.given().get().equals(Optional.of(job)) && failed.isEmpty())
+                .filter(each -> Optional.of(job).equals(each.given().get()) && failed.isEmpty())
                 .forEach(
                         each ->
                                 problem.ifPresentOrElse(
