@@ -2,11 +2,13 @@ package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Project;
+import io.mirach.model.Protection;
 import io.mirach.model.RetentionGrace;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Trashed;
 import io.mirach.model.Volume;
+import io.mirach.model.backup.Backup;
 import io.mirach.server.metadata.RecoveryHold;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -139,8 +141,36 @@ public final class Upkeep {
         return image.project(project)
                 .quota()
                 .maxTrashBytes()
-                .map(max -> image.volumes().trashBytesOf(project) + twin.sizeBytes() <= max)
+                .map(
+                        max ->
+                                image.volumes().trashBytesOf(project)
+                                                + comingTrashBytes(image, project)
+                                                + twin.sizeBytes()
+                                        <= max)
                 .orElse(true);
+    }
+
+    /**
+     * Cloned snapshots become trash when their backups release them. The map shows only their
+     * names, so this may count too many, and the twin then stays longer.
+     */
+    private static long comingTrashBytes(ClusterImage image, String project) {
+        return image.volumes().values().stream()
+                .filter(clone -> clone.state() != Volume.State.DELETING)
+                .flatMap(clone -> clone.origin().stream())
+                .flatMap(
+                        origin ->
+                                image
+                                        .volumes()
+                                        .find(origin.volume())
+                                        .filter(parent -> parent.project().equals(project))
+                                        .flatMap(parent -> parent.snapshot(origin.snapshot()))
+                                        .stream())
+                .filter(each -> each.visible() && each.protection().equals(Protection.NONE))
+                .filter(each -> each.name().startsWith(Backup.SNAPSHOT_PREFIX))
+                .distinct()
+                .mapToLong(Snapshot::sizeBytes)
+                .sum();
     }
 
     /** Those that the volume's schedule has taken. */

@@ -8,6 +8,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Reservations.Access;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
@@ -16,6 +17,7 @@ import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.Guarded;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.SnapshotCommand;
@@ -61,9 +63,18 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
 
     @Override
     public CompletableFuture<Void> deleteScheduled(VolumeStep.DeleteScheduled step) {
-        return log(
-                new SnapshotCommand.DeleteSnapshot(
-                        step.volume().id(), step.snapshot().id(), step.atMs()));
+        VolumeId id = step.volume().id();
+        MetaCommand deletion =
+                new SnapshotCommand.DeleteSnapshot(id, step.snapshot().id(), step.atMs());
+        if (image.get().clonesOf(id).findAny().isEmpty()) {
+            return log(deletion);
+        }
+        // A twin becomes trash, and other steps of the same plan may have filled that.
+        try {
+            return log(Guarded.ifNeeded(deletion, meta.state()));
+        } catch (MirachException overQuota) {
+            return CompletableFuture.failedFuture(overQuota);
+        }
     }
 
     @Override

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.Protection;
+import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.placement.Upkeep;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -61,8 +63,21 @@ class GuardedTest {
     }
 
     private MetaCommand cloneOfBase(String name) {
+        return cloneOf(db, base(), name);
+    }
+
+    private MetaCommand cloneOf(VolumeId parent, long snapshot, String name) {
         return new VolumeCommand.CloneVolume(
-                db, base(), false, name, VOLUME_BYTES, site.nowMs, Optional.empty());
+                parent, snapshot, false, name, VOLUME_BYTES, site.nowMs, Optional.empty());
+    }
+
+    private long snapshot(VolumeId volume, String name, boolean scheduled) {
+        long id =
+                site.log(new SnapshotCommand.CreateSnapshot(volume, name, 0, scheduled))
+                        .orThrow()
+                        .id();
+        site.settle();
+        return id;
     }
 
     @ParameterizedTest
@@ -136,6 +151,30 @@ class GuardedTest {
                 .isEqualTo(ErrorCode.OVER_QUOTA);
         site.backUp(schedule);
         assertThat(request(cloneOfBase("c"))).isEqualTo(ErrorCode.OVER_QUOTA);
+    }
+
+    @Test
+    void aScheduleKeepsATwinWhileClonedSnapshotsOfBackupsFillTheTrash() {
+        VolumeId golden = site.create("golden");
+        long twin = snapshot(golden, "hourly", true);
+        long source = snapshot(golden, "own", false);
+        site.log(cloneOf(golden, twin, "first")).orThrow();
+        site.settle();
+        site.log(new CloneOnTwin(cloneOf(golden, source, "second"), twin, source, List.of()))
+                .orThrow();
+        site.settle();
+        VolumeId first = site.image().volumeNamed("first").orElseThrow().id();
+        site.log(new VolumeCommand.DeleteVolumeAndSnapshots(first, site.nowMs)).orThrow();
+        site.log(new VolumeCommand.VolumeDropped(first)).orThrow();
+        start(6);
+        long hourMs = 60 * BackupSite.MINUTE;
+        var hourly = new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(hourMs, 2 * hourMs)));
+        assertThat(Upkeep.expired(hourly, site.image(), site.volume(golden), site.nowMs))
+                .hasSize(1);
+
+        assertThat(request(cloneOfBase("drill"))).isEqualTo(ErrorCode.OK);
+
+        assertThat(Upkeep.expired(hourly, site.image(), site.volume(golden), site.nowMs)).isEmpty();
     }
 
     @Test
