@@ -175,7 +175,9 @@ final class KeyOfficer {
 
     private static List<String> versions(KeyFiles files, String key) {
         try {
-            return Files.exists(files.fileOf(key)) ? Files.readAllLines(files.fileOf(key)) : List.of();
+            return Files.exists(files.fileOf(key))
+                    ? Files.readAllLines(files.fileOf(key))
+                    : List.of();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

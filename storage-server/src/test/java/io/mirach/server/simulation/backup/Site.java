@@ -1,6 +1,5 @@
 package io.mirach.server.simulation.backup;
 
-import java.util.function.Predicate;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
@@ -48,6 +47,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /** One cluster: a real meta leader, and placement groups that keep their bytes in memory. */
 final class Site {
@@ -206,7 +206,7 @@ final class Site {
                                     image().volumes()
                                             .find(id)
                                             .flatMap(this::nextStep)
-.filter(step -> answers.test(id))
+                                            .filter(step -> answers.test(id))
                                             .ifPresent(log::log));
         } while (version != image().version());
     }

@@ -1,19 +1,19 @@
 package io.mirach.server.simulation.backup;
 
-import io.mirach.server.metadata.VolumeCommand;
-import io.mirach.model.VolumeLabels;
-import java.util.Map;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.PromoteRequest;
 import io.mirach.admin.backup.PromotionView;
 import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
+import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.BackupId;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.volume.NamedVolume;
+import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -76,9 +76,9 @@ final class Standbys {
                 "stop standby",
                 show(site, standby),
                 () -> {
-Runnable requireTags = tag(site, standby);
-site.standbys().stopStandby(standby.id());
-requireTags.run();
+                    Runnable requireTags = tag(site, standby);
+                    site.standbys().stopStandby(standby.id());
+                    requireTags.run();
                     if (world.chance(0.7)) {
                         create(site, standby.volumes().get(0).volume(), true);
                     }
@@ -138,9 +138,9 @@ requireTags.run();
                 show(site, standby),
                 () -> owed,
                 () -> {
-Runnable requireTags = tag(site, standby);
-PromotionView done = site.standbys().promote(standby.id(), request);
-requireTags.run();
+                    Runnable requireTags = tag(site, standby);
+                    PromotionView done = site.standbys().promote(standby.id(), request);
+                    requireTags.run();
                     List<Taken> given = new ArrayList<>();
                     for (StandbyView.Member member : done.volumes()) {
                         StandbyView.Held held = member.holds().orElseThrow();
@@ -190,11 +190,14 @@ requireTags.run();
         site.log(
                 new VolumeCommand.SetLabels(
                         site.idOf(name),
-                        new VolumeLabels.Change(Optional.empty(), Map.of("owner", owner), List.of())));
+                        new VolumeLabels.Change(
+                                Optional.empty(), Map.of("owner", owner), List.of())));
         return () ->
                 Entitlement.require(
                         site.image().volumeNamed(name).stream()
-                                .allMatch(volume -> volume.lifecycle().labels().has("owner=" + owner)),
+                                .allMatch(
+                                        volume ->
+                                                volume.lifecycle().labels().has("owner=" + owner)),
                         "%s has lost its own tag",
                         name);
     }

@@ -101,6 +101,10 @@ final class Tenant {
         if (stage.chainOf(disk).isEmpty()) {
             volumes.tag(disk, true);
         }
+        // The few draws below would hardly ever reach the higher quota.
+        if (maxSnapshots > 1) {
+            takeSnapshot(disk);
+        }
         for (int i = world.random().nextInt(1, 4); i > 0; i--) {
             world.oneOf(changes).accept(disk);
         }

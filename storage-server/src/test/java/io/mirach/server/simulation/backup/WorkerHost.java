@@ -1,9 +1,7 @@
 package io.mirach.server.simulation.backup;
 
-import io.mirach.admin.backup.work.JobId;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.JobId;
 import io.mirach.admin.backup.work.JobReport;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.WorkRequest;
@@ -18,6 +16,8 @@ import io.mirach.server.simulation.world.SimulatedProcess;
 import io.mirach.server.simulation.world.World;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * A machine with key files and a backup worker, which can crash or stall in the middle of a job.
@@ -114,7 +114,7 @@ final class WorkerHost {
                 return;
             }
             if (world.chance(0.3)) {
-stall();
+                stall();
             } else {
                 world.trace("crashes");
                 stop();
@@ -142,7 +142,7 @@ stall();
             }
             requireAlive();
             for (WorkView.Given given : work.jobs()) {
-onJob.accept(given.id());
+                onJob.accept(given.id());
                 if (given.job() instanceof BackupJob.BackUp job) {
                     ledger.begun(site, job);
                 }
@@ -153,11 +153,11 @@ onJob.accept(given.id());
         @Override
         public void report(JobReport report) {
             requireAlive();
-if (pausesAt.test(report)) {
-stall();
-return;
-}
-site.desk().report(report);
+            if (pausesAt.test(report)) {
+                stall();
+                return;
+            }
+            site.desk().report(report);
             if (report.step().orElse(null) instanceof JobStep.Published published) {
                 ledger.acknowledged(site, published.schedule());
             }
