@@ -33,6 +33,8 @@ public final class SimulatedWorker {
 
         void report(JobReport report);
 
+        long clockAheadMs();
+
         ObjectStore store();
 
         MirachClient client(String ownerProofSha256);
@@ -41,7 +43,7 @@ public final class SimulatedWorker {
     private SimulatedWorker() {}
 
     public static BackupWorker start(SimulatedProcess process, Path keys, Surroundings around) {
-        InstantSource time = Scheduler::now;
+        InstantSource time = () -> Scheduler.now().plusMillis(around.clockAheadMs());
         return new BackupWorker(
                         process.name(),
                         link(around),

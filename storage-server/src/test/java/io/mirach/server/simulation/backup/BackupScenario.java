@@ -31,6 +31,7 @@ public final class BackupScenario {
     private final Faults faults;
     private final Recoveries recoveries;
     private final Tenant tenant;
+    private final RetentionSteps retention;
     private final List<Consumer<Site>> steps = new ArrayList<>();
     // Half of the steps stay with the volume of the step before, so that their effects meet.
     private Optional<Disk> recent = Optional.empty();
@@ -48,6 +49,7 @@ public final class BackupScenario {
         faults = new Faults(stage);
         recoveries = new Recoveries(stage, volumes, faults);
         tenant = new Tenant(stage, volumes);
+        retention = new RetentionSteps(stage, volumes);
     }
 
     public void run() {
@@ -57,6 +59,7 @@ public final class BackupScenario {
             site.chains().addStore(new AddStoreRequest(Stage.STORE, "/" + Stage.STORE));
             volumes.addPolicy(site);
             tenant.setQuotas(site);
+            retention.addPolicies(site);
             // Without a key of its own, the second site takes over the first one's by a promotion.
             if (ledger.disks.isEmpty() || world.chance(0.5)) {
                 stage.officer.create(site);
@@ -68,6 +71,8 @@ public final class BackupScenario {
             step(world.oneOf(stage.sites));
         }
         faults.calm();
+        stage.anyOf(ledger.disks.stream().filter(Disk::exists).toList())
+                .ifPresent(retention::changeUnderWrongClocks);
         for (int i = 0; i < LAST_RESTORES; i++) {
             stage.anyOf(ledger.promised())
                     .ifPresent(backup -> restores.byNumber(world.oneOf(stage.sites), backup, true));
@@ -123,6 +128,7 @@ public final class BackupScenario {
         sometimes(2, onDisk(volumes::resize));
         sometimes(2, onDisk(disk -> volumes.schedule(disk, true)));
         sometimes(2, onDisk(volumes::unschedule));
+        sometimes(4, onDisk(retention::change));
         sometimes(2, onDisk(disk -> volumes.tag(disk, world.chance(0.5))));
         sometimes(4, onBackup((site, backup) -> volumes.remove(backup)));
         sometimes(2, onBackup((site, backup) -> volumes.prune(backup)));

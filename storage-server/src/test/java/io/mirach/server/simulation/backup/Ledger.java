@@ -25,6 +25,7 @@ final class Ledger implements Bucket.Watcher {
     static final BackupRule RULE = new BackupRule(60_000, 240_000, false);
 
     final Bucket bucket = new Bucket(this);
+    final Promises promises = new Promises();
     final List<Disk> disks = new ArrayList<>();
 
     private final World world;
@@ -79,32 +80,12 @@ final class Ledger implements Bucket.Watcher {
                                 each.acknowledgedAtMs < sinceMs
                                         && each.stored
                                         && !each.removed
-                                        && !mayExpire(each))
+                                        && !each.mayExpire)
                 .toList();
     }
 
     List<Taken> promised() {
         return promised(Long.MAX_VALUE);
-    }
-
-    /** Once it is too old, or if it is not the first of its interval and not the newest. */
-    private boolean mayExpire(Taken backup) {
-        List<Taken> chain =
-                all.stream()
-                        .filter(
-                                each ->
-                                        each.id.chain().equals(backup.id.chain())
-                                                && each.acknowledgedAtMs < Long.MAX_VALUE)
-                        .toList();
-        long ageMs = chain.stream().mapToLong(each -> each.atMs - backup.atMs).max().orElse(0);
-        return ageMs >= RULE.keepMs()
-                || (ageMs > 0
-                        && chain.stream()
-                                .anyMatch(
-                                        each ->
-                                                each.atMs < backup.atMs
-                                                        && each.atMs / RULE.everyMs()
-                                                                == backup.atMs / RULE.everyMs()));
     }
 
     void begun(Site site, BackupJob.BackUp job) {
@@ -128,6 +109,7 @@ final class Ledger implements Bucket.Watcher {
                                 site.snapshot(source.volume(), source.snapshot()),
                                 set);
                 all.add(backup);
+                promises.begun(site, backup);
             }
             begun.put(manifestOf(backup.id), backup);
             set.add(backup);
@@ -160,6 +142,7 @@ final class Ledger implements Bucket.Watcher {
             world.trace("has backed up " + backup + ": " + backup.content);
             world.check(backup.stored, () -> backup + " is not in the store");
             backup.acknowledgedAtMs = Math.min(backup.acknowledgedAtMs, Scheduler.wallTimeMs());
+            promises.published(site, backup);
             requireKey(backup);
         }
     }
@@ -203,7 +186,6 @@ final class Ledger implements Bucket.Watcher {
         world.remark("deletes object " + name);
         Taken backup = stored.remove(name);
         if (backup != null) {
-
             world.check(
                     !promised().contains(backup),
                     () -> "a backup is deleted before its time: " + backup);

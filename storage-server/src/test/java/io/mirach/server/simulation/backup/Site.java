@@ -40,6 +40,8 @@ import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
+import io.mirach.server.metadata.backup.Backups;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -66,6 +68,14 @@ final class Site {
 
     /** The ids of the snapshots that existed at any recovery. */
     final Set<Long> recoveredSnapshots = new HashSet<>();
+    interface Watcher {
+        /** Only for a command that has changed the records of backups. */
+        void applied(MetaCommand command, Backups before, Backups after);
+
+        void reverted(Backups before);
+    }
+
+    final List<Watcher> watchers = new ArrayList<>();
 
     /** Whether the placement groups take a volume's next step. */
     Predicate<VolumeId> answers = volume -> true;
@@ -74,6 +84,7 @@ final class Site {
     private final Map<VolumeId, Content> heads = new HashMap<>();
     private final Map<Long, Content> snapshots = new HashMap<>();
     private final Map<VolumeId, Content> beforeLastWrite = new HashMap<>();
+    private ClusterClock clock = AgreedClocks.following(Scheduler::now);
     private DirectMetaLog log;
     private MetaLeader leader;
     private BackupDesk desk;
@@ -91,17 +102,31 @@ final class Site {
                 new DirectMetaLog(
                         first,
                         state -> {
+                            Backups before = meta.state().backups();
                             meta.reached(state, 0);
+                            tell(before);
                             image().volumes().values().forEach(this::moveBytes);
                             map.publish(image());
                         });
         map.onImage(image -> settle());
-        ClusterClock clock = AgreedClocks.following(Scheduler::now);
         NodeObservations observations = new NodeObservations(Scheduler::nanoTime, () -> 3);
         leader =
                 new MetaLeader(map, meta, observations, null, null, clock, null)
                         .as(Caller.anyone("operator"), "");
         desk = new BackupDesk(leader, new Dispatch(meta, map, clock));
+    }
+
+    private void tell(Backups before) {
+        if (!before.equals(backups())) {
+            MetaCommand last = log.logged.get(log.logged.size() - 1);
+            watchers.forEach(watcher -> watcher.applied(last, before, backups()));
+        }
+    }
+
+    /** Starts the nodes again, with that time. Its workers must be stopped. */
+    void restart(ClusterClock next) {
+        clock = next;
+        lead(log.state());
     }
 
     Saved save() {
@@ -111,6 +136,7 @@ final class Site {
     /** Its workers must be stopped, as for {@link #recover}. */
     void revertTo(Saved saved) {
         beforeLastWrite.clear();
+        watchers.forEach(watcher -> watcher.reverted(backups()));
         heads.clear();
         heads.putAll(saved.heads());
         snapshots.clear();
@@ -331,6 +357,10 @@ final class Site {
 
     ClusterImage image() {
         return log.state().image().orElseThrow();
+    }
+
+    Backups backups() {
+        return log.state().backups();
     }
 
     BackupDesk desk() {

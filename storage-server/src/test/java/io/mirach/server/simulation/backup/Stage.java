@@ -32,6 +32,7 @@ final class Stage {
         this.officer = new KeyOfficer(this, folder);
         this.ledger = new Ledger(world, officer.checkedCopy);
         for (Site site : sites) {
+            site.watchers.add(ledger.promises);
             for (int i = 1; i <= 2; i++) {
                 hosts.add(
                         new WorkerHost(world, ledger, site, folder.resolve(site + "-worker-" + i)));

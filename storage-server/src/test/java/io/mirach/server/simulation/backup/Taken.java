@@ -18,6 +18,9 @@ final class Taken {
     long acknowledgedAtMs = Long.MAX_VALUE;
     boolean removed;
 
+    /** Whether all that was promised for it has run out; see {@link Promises}. */
+    boolean mayExpire;
+
     Taken(BackupId id, long atMs, Disk disk, Content content, List<Taken> set) {
         this.id = id;
         this.atMs = atMs;

@@ -30,6 +30,7 @@ final class WorkerHost {
     final Path keys;
     boolean reachesStore = true;
     long storeDelayNanos;
+    long clockAheadMs;
 
     /** The worker stalls at such a report, and leaves its delivery to the caller. */
     Predicate<JobReport> pausesAt = report -> false;
@@ -162,6 +163,11 @@ final class WorkerHost {
                 ledger.acknowledged(site, published.schedule());
             }
             report.step().ifPresent(step -> changed());
+        }
+
+        @Override
+        public long clockAheadMs() {
+            return clockAheadMs;
         }
 
         @Override
