@@ -50,6 +50,11 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on there are backup policies, and grace periods for changes of retention. */
     public static final int POLICIES = 5;
 
+    /**
+     * From this level on neither later changes of retention nor clocks cut a grace period short.
+     */
+    public static final int KEPT_RETENTION = 6;
+
     /** From this level on a cluster can have pools, and gain placement groups. */
     public static final int POOLS = 4;
 

@@ -79,9 +79,13 @@ public record SnapshotSchedule(
         return new SnapshotSchedule(rules, next);
     }
 
-    /** Without the grace periods that are over. */
+    /** Without the grace periods that are over, or retain no more than its rules. */
     public SnapshotSchedule at(long nowMs) {
-        return with(grace.flatMap(all -> all.at(nowMs)));
+        return with(
+                RetentionGrace.of(
+                        RetentionGrace.previousOf(grace).filter(old -> !old.coveredBy(rules)),
+                        nowMs,
+                        Optional.empty()));
     }
 
     /** What a snapshot of that moment is called: {@code 2026-05-01t12.30.00z}. */

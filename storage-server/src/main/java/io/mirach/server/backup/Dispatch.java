@@ -101,16 +101,20 @@ public final class Dispatch {
         BackupPlan plan = plan();
         long nowMs = plan.time().toSchedule();
         long lastMs = policiesAtMs.get();
+        RetentionClock retention = new RetentionClock(meta.state(), plan.time());
         List<VolumeId> outdated =
                 Math.abs(nowMs - lastMs) >= POLICIES_EVERY_MS
                                 && policiesAtMs.compareAndSet(lastMs, nowMs)
-                        ? new Coverage(plan.backups()).outdated(plan.image())
+                        ? new Coverage(plan.backups())
+                                .outdated(plan.image()).stream()
+                                        .filter(retention::mayCatchUp)
+                                        .toList()
                         : List.of();
         if (outdated.isEmpty()) {
             return CompletableFuture.completedFuture(outdated);
         }
         var change = new BackupChange.ApplyPolicies(outdated, nowMs, Scheduler.randomId());
-        return meta.propose(new BackupCommand(change)).thenRun(workers()::tell);
+        return meta.propose(new BackupCommand(retention.toLog(change))).thenRun(workers()::tell);
     }
 
     private CompletableFuture<List<WorkView.Given>> planned(String worker) {
@@ -243,7 +247,7 @@ public final class Dispatch {
                                         report.worker(),
                                         logged(told),
                                         time.nowMs(),
-                                        time.expires())))
+                                        new RetentionClock(meta.state(), time).letsExpire(told))))
                 .thenApply(MetaReply::orThrow)
                 .thenRun(
                         () -> {

@@ -28,6 +28,9 @@ public record BackupCommand(BackupChange change) implements MetaCommand {
     /** A backup's header may name another project, which the audit log would show to a tenant. */
     @Override
     public String described() {
+        if (change instanceof BackupChange.Retaining wrapper) {
+            return new BackupCommand(wrapper.change()).described();
+        }
         return change instanceof BackupChange.Follow follow
                 ? "from "
                         + follow.store()

@@ -33,6 +33,11 @@ public record AgreedTime(
         return state == State.AGREED;
     }
 
+    /** What has surely passed: nothing, until clocks have agreed. */
+    public long passedMs() {
+        return state == State.UNKNOWN ? 0 : earliestMs;
+    }
+
     /**
      * The time for a command that deletes or unlocks these snapshots. Fails with SNAPSHOT_PROTECTED
      * if it would end a lock that may not be over.
@@ -40,7 +45,7 @@ public record AgreedTime(
     public long toUnlock(List<Snapshot> snapshots) {
         for (Snapshot snapshot : snapshots) {
             if (snapshot.visible()
-                    && snapshot.protection().isLocked(state == State.UNKNOWN ? 0 : earliestMs)
+                    && snapshot.protection().isLocked(passedMs())
                     && !snapshot.protection().isLocked(nowMs)) {
                 throw new MirachException(
                                 ErrorCode.SNAPSHOT_PROTECTED,

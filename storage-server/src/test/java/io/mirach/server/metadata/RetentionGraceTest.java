@@ -14,6 +14,7 @@ import io.mirach.server.admin.volume.SnapshotRescheduling;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.placement.Upkeep;
+import io.mirach.server.time.AgreedTime;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,6 +48,10 @@ class RetentionGraceTest {
                         List.of(volumes), "paris", List.of(rule), false, site.nowMs, site.seed);
         site.change(new BackupChange.Reschedule(plain, graceMs));
         return new ScheduleComparison(before, site.backups(), site.nowMs).preview();
+    }
+
+    private AgreedTime agreed() {
+        return new AgreedTime(AgreedTime.State.AGREED, site.nowMs, site.nowMs, site.nowMs, 0);
     }
 
     /** Takes a backup that much later; returns how many of the first five are left. */
@@ -138,7 +143,7 @@ class RetentionGraceTest {
                         site.volume(db),
                         Optional.of(new SnapshotSchedule(List.of(DAILY.periods()))),
                         Optional.empty(),
-                        site.nowMs);
+                        agreed());
         assertThat(change.preview(site.image()).expiring())
                 .map(ExpiringView::count)
                 .containsExactly(4);

@@ -194,7 +194,7 @@ public final class BackupReports {
                                         : ChainView.State.ENDED);
         List<BackupRule> rules = schedule.map(Schedule::rules).orElse(List.of());
         long nowMs = plan.time().toSchedule();
-        var grace = schedule.flatMap(Schedule::grace).flatMap(all -> all.at(nowMs));
+        var grace = schedule.flatMap(own -> Retention.graceInForce(own, plan.time().earliestMs()));
         return new ChainView(
                 chain.id(),
                 chain.store(),

@@ -20,6 +20,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.backup.BackupPlan;
+import io.mirach.server.backup.RetentionClock;
 import io.mirach.server.metadata.BackupCommand;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
@@ -132,16 +133,21 @@ public final class ChainAdmin {
         return desk.leader().level().inForce() < ClusterLevel.POLICIES
                         && request.graceMs().orElse(0L) == 0
                 ? plain
-                : new BackupChange.Reschedule(plain, request.graceMs());
+                : toLog(new BackupChange.Reschedule(plain, request.graceMs()));
+    }
+
+    private BackupChange toLog(BackupChange.OfPolicies change) {
+        return new RetentionClock(desk.leader().state(), desk.time()).toLog(change);
     }
 
     private BackupChange changeOf(BackupPolicyRequest request) {
         desk.leader().requireLevel(ClusterLevel.POLICIES, "a backup policy");
-        return new BackupChange.SetPolicy(
-                request.policy(),
-                request.graceMs(),
-                desk.time().toSchedule(),
-                Scheduler.randomId());
+        return toLog(
+                new BackupChange.SetPolicy(
+                        request.policy(),
+                        request.graceMs(),
+                        desk.time().toSchedule(),
+                        Scheduler.randomId()));
     }
 
     public SchedulePreview preview(BackupScheduleRequest request) {
@@ -178,8 +184,9 @@ public final class ChainAdmin {
     public void removePolicy(String name) {
         desk.leader().requireLevel(ClusterLevel.POLICIES, "a backup policy");
         desk.change(
-                new BackupChange.RemovePolicy(
-                        name, desk.time().toSchedule(), Scheduler.randomId()));
+                toLog(
+                        new BackupChange.RemovePolicy(
+                                name, desk.time().toSchedule(), Scheduler.randomId())));
     }
 
     private List<ChainView> ordered(List<Schedule> schedules) {
@@ -237,11 +244,11 @@ public final class ChainAdmin {
     }
 
     public void remove(UUID chain) {
-        desk.change(new BackupChange.RemoveChain(chain, desk.time().earliestMs()));
+        desk.change(new BackupChange.RemoveChain(chain, desk.time().passedMs()));
     }
 
     public void remove(BackupId backup) {
-        desk.change(new BackupChange.RemoveBackup(backup, desk.time().earliestMs()));
+        desk.change(new BackupChange.RemoveBackup(backup, desk.time().passedMs()));
     }
 
     public ChainView verify(BackupId backup) {

@@ -46,9 +46,7 @@ public record ScheduleComparison(Backups before, Backups after, long nowMs) {
                 Optional<Schedule> next = after.scheduleOf(chain.id());
                 if (next.isPresent()) {
                     expiring(chain).ifPresent(expiring::add);
-                    next.get()
-                            .grace()
-                            .flatMap(grace -> grace.at(nowMs))
+                    Retention.graceInForce(next.get(), nowMs)
                             .ifPresent(grace -> graceEndsMs.add(grace.firstEndMs()));
                 } else if (successors(chain).findAny().isEmpty()) {
                     unscheduled.add(chain.name());

@@ -8,41 +8,49 @@ import io.mirach.model.RetentionGrace;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
+import io.mirach.server.metadata.backup.RuleChange;
 import io.mirach.server.placement.Upkeep;
+import io.mirach.server.time.AgreedTime;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** A change of a volume's snapshot schedule. Pure. */
 public record SnapshotRescheduling(
-        Volume volume, Optional<SnapshotSchedule> asked, Optional<Long> graceMs, long nowMs) {
+        Volume volume, Optional<SnapshotSchedule> asked, Optional<Long> graceMs, AgreedTime time) {
     /** The schedule to store, with its grace period. */
     public Optional<SnapshotSchedule> next() {
+        RuleChange change = new RuleChange(time.passedMs(), time.latestMs());
         return asked.map(
                 next ->
                         next.with(
-                                RetentionGrace.of(
-                                        previous().filter(old -> !old.coveredBy(next.rules())),
-                                        nowMs,
+                                change.grace(
+                                        before(),
+                                        next.rules(),
+                                        RuleChange.Cause.SCHEDULE,
                                         graceMs)));
     }
 
-    private Stream<RetentionGrace.Previous> previous() {
-        if (Upkeep.lastTakenAtMs(volume).isEmpty()) {
-            return Stream.empty();
-        }
+    private List<RuleChange.Old> before() {
         Optional<SnapshotSchedule> old = volume.lifecycle().schedule();
         // While the schedule was off, all its snapshots were retained.
         var rules = old.map(SnapshotSchedule::rules).orElse(List.of());
-        return Stream.concat(
-                RetentionGrace.previousOf(old.flatMap(SnapshotSchedule::grace)),
-                Stream.of(RetentionGrace.Previous.replaced(rules, nowMs)));
+        return volume.snapshots().stream()
+                .filter(snapshot -> snapshot.visible() && snapshot.scheduled())
+                .map(Snapshot::createdAtMs)
+                .max(Long::compare)
+                .map(
+                        newestMs ->
+                                new RuleChange.Old(
+                                        rules, old.flatMap(SnapshotSchedule::grace), newestMs))
+                .stream()
+                .toList();
     }
 
     public SchedulePreview preview(ClusterImage image) {
+        long nowMs = time.toSchedule();
         Optional<SnapshotSchedule> old = volume.lifecycle().schedule();
         Set<Snapshot> lost = new HashSet<>();
         asked.ifPresent(
@@ -70,7 +78,7 @@ public record SnapshotRescheduling(
                                 lost.stream().mapToLong(Snapshot::createdAtMs))
                         .stream()
                         .toList(),
-                next().flatMap(SnapshotSchedule::grace).map(RetentionGrace::firstEndMs),
+                next().flatMap(next -> next.at(nowMs).grace()).map(RetentionGrace::firstEndMs),
                 List.of(),
                 List.of(),
                 replaces

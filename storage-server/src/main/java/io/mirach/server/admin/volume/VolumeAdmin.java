@@ -225,7 +225,7 @@ public final class VolumeAdmin {
                 leader.level().inForce() < ClusterLevel.POLICIES
                         ? Optional.of(0L)
                         : request.graceMs(),
-                clock.time().toSchedule());
+                clock.time());
     }
 
     /** Returns once it has its new size; if that takes long, the answer says what is pending. */

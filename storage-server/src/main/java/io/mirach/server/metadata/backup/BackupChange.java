@@ -28,6 +28,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = BackupChange.SetPolicy.class, name = "set-policy"),
     @JsonSubTypes.Type(value = BackupChange.RemovePolicy.class, name = "remove-policy"),
     @JsonSubTypes.Type(value = BackupChange.ApplyPolicies.class, name = "apply-policies"),
+    @JsonSubTypes.Type(value = BackupChange.Retaining.class, name = "retaining"),
     @JsonSubTypes.Type(value = BackupChange.OrderBackup.class, name = "order-backup"),
     @JsonSubTypes.Type(value = BackupChange.Demote.class, name = "demote"),
     @JsonSubTypes.Type(value = BackupChange.Begin.class, name = "begin"),
@@ -108,6 +109,15 @@ public sealed interface BackupChange {
 
     /** The changes that came with policies and grace periods. */
     sealed interface OfPolicies extends BackupChange {
+        long atMs();
+
+        long applyTo(Edit edit, Replacing replacing);
+
+        @Override
+        default long applyTo(Edit edit) {
+            return applyTo(edit, new Replacing.AtLevel5(atMs()));
+        }
+
         @Override
         default int level() {
             return ClusterLevel.POLICIES;
@@ -117,24 +127,29 @@ public sealed interface BackupChange {
     /** Sets a schedule with a grace period. Reply: the schedule's id. */
     record Reschedule(SetSchedule schedule, Optional<Long> graceMs) implements OfPolicies {
         @Override
-        public long applyTo(Edit edit) {
-            return ScheduleChanges.reschedule(edit, schedule, graceMs);
+        public long atMs() {
+            return schedule.atMs();
+        }
+
+        @Override
+        public long applyTo(Edit edit, Replacing replacing) {
+            return ScheduleChanges.reschedule(edit, schedule, graceMs, replacing);
         }
     }
 
     record SetPolicy(BackupPolicy policy, Optional<Long> graceMs, long atMs, UUID seed)
             implements OfPolicies {
         @Override
-        public long applyTo(Edit edit) {
-            new PolicyChanges(edit, atMs, seed).set(policy, graceMs);
+        public long applyTo(Edit edit, Replacing replacing) {
+            new PolicyChanges(edit, atMs, seed, replacing).set(policy, graceMs);
             return 0;
         }
     }
 
     record RemovePolicy(String name, long atMs, UUID seed) implements OfPolicies {
         @Override
-        public long applyTo(Edit edit) {
-            new PolicyChanges(edit, atMs, seed).remove(name);
+        public long applyTo(Edit edit, Replacing replacing) {
+            new PolicyChanges(edit, atMs, seed, replacing).remove(name);
             return 0;
         }
     }
@@ -142,9 +157,22 @@ public sealed interface BackupChange {
     /** Gives these volumes the schedules that the policies ask for when the entry applies. */
     record ApplyPolicies(List<VolumeId> volumes, long atMs, UUID seed) implements OfPolicies {
         @Override
-        public long applyTo(Edit edit) {
-            new PolicyChanges(edit, atMs, seed).applyTo(volumes);
+        public long applyTo(Edit edit, Replacing replacing) {
+            new PolicyChanges(edit, atMs, seed, replacing).applyTo(volumes);
             return 0;
+        }
+    }
+
+    /** One of those, which keeps all that earlier changes have promised. Reply: the same. */
+    record Retaining(OfPolicies change, RuleChange time) implements BackupChange {
+        @Override
+        public int level() {
+            return ClusterLevel.KEPT_RETENTION;
+        }
+
+        @Override
+        public long applyTo(Edit edit) {
+            return change.applyTo(edit, time);
         }
     }
 

@@ -11,10 +11,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /** Policies come and go, and give each of their volumes an ordinary schedule. */
-record PolicyChanges(Edit edit, long atMs, UUID seed) {
+record PolicyChanges(Edit edit, long atMs, UUID seed, Replacing replacing) {
     private static final int MAX_POLICIES = 1000;
 
     void set(BackupPolicy policy, Optional<Long> graceMs) {
@@ -40,7 +39,8 @@ record PolicyChanges(Edit edit, long atMs, UUID seed) {
             if (schedule.policies().contains(policy.name())) {
                 Volume volume = edit.volume(edit.backups().chainsOf(schedule).get(0).volume());
                 Optional.ofNullable(coverage.wanted(volume).get(schedule.store()))
-                        .ifPresent(next -> change(schedule, next, false, graceMs));
+                        .ifPresent(
+                                next -> change(schedule, next, RuleChange.Cause.POLICY, graceMs));
             }
         }
         catchUp();
@@ -95,8 +95,7 @@ record PolicyChanges(Edit edit, long atMs, UUID seed) {
             }
             Coverage.Wanted next = change.getValue().get();
             Schedule schedule = present.orElseGet(() -> begin(volume, change.getKey(), next));
-            // Tenants can change tags, but must not be able to delete backups.
-            change(schedule, next, true, Optional.empty());
+            change(schedule, next, RuleChange.Cause.COVERAGE, Optional.empty());
         }
     }
 
@@ -110,21 +109,13 @@ record PolicyChanges(Edit edit, long atMs, UUID seed) {
     }
 
     private void change(
-            Schedule old, Coverage.Wanted next, boolean retainsInFull, Optional<Long> graceMs) {
+            Schedule old, Coverage.Wanted next, RuleChange.Cause cause, Optional<Long> graceMs) {
         Optional<RetentionGrace> grace =
-                RetentionGrace.of(
-                        Retention.replaced(old, next.rules(), atMs, retainsInFull), atMs, graceMs);
-        if (graceMs.orElse(0L) > 0) {
-            // It must not cut the full retention that backups keep after a change of tags.
-            var earlier =
-                    RetentionGrace.previousOf(old.grace())
-                            .filter(each -> !Retention.covers(next.rules(), each));
-            grace =
-                    RetentionGrace.of(
-                            Stream.concat(earlier, RetentionGrace.previousOf(grace)),
-                            atMs,
-                            Optional.empty());
-        }
+                replacing.grace(
+                        List.of(Retention.before(edit.backups(), old)),
+                        Retention.periodsOf(next.rules()),
+                        cause,
+                        graceMs);
         edit.set(
                 edit.backups()
                         .with(

@@ -1,10 +1,13 @@
 package io.mirach.server.metadata.backup;
 
 import io.mirach.model.RetentionGrace;
+import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.backup.BackupRule;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** When backups are due, how long they are locked, and which ones expire. */
@@ -109,36 +112,46 @@ public final class Retention {
                         ? chains.stream()
                                 .flatMap(chain -> chain.kept().stream())
                                 .map(Chain.Kept::takenAtMs)
-                        : wantedMs(chains, rulesOf(old), newestMs).stream();
+                        : wantedMs(chains, rulesOf(old.rules()), newestMs).stream();
         return all.filter(takenAtMs -> takenAtMs <= old.changedAtMs());
     }
 
-    private static List<BackupRule> rulesOf(RetentionGrace.Previous old) {
-        return old.rules().stream()
+    private static List<BackupRule> rulesOf(List<SnapshotSchedule.Rule> periods) {
+        return periods.stream()
                 .map(rule -> new BackupRule(rule.everyMs(), rule.keepMs(), false))
                 .toList();
     }
 
-    /**
-     * The present and previous rules of a schedule that retain more than its next ones.
-     *
-     * @param inFull whether its backups keep their whole retention, instead of a grace period
-     */
-    static Stream<RetentionGrace.Previous> replaced(
-            Schedule old, List<BackupRule> next, long atMs, boolean inFull) {
-        var rules = old.rules().stream().map(BackupRule::periods).toList();
-        long longestMs = old.rules().stream().mapToLong(BackupRule::keepMs).max().orElseThrow();
-        var present =
-                inFull
-                        ? new RetentionGrace.Previous(rules, atMs, atMs + longestMs)
-                        : RetentionGrace.Previous.replaced(rules, atMs);
-        return Stream.concat(RetentionGrace.previousOf(old.grace()), Stream.of(present))
-                .filter(each -> !covers(next, each));
+    static List<SnapshotSchedule.Rule> periodsOf(List<BackupRule> rules) {
+        return rules.stream().map(BackupRule::periods).toList();
+    }
+
+    /** A backup that is under way counts as taken. */
+    static RuleChange.Old before(Backups backups, Schedule old) {
+        long newestMs =
+                LongStream.concat(
+                                backups.chainsOf(old).stream()
+                                        .flatMap(chain -> chain.kept().stream())
+                                        .mapToLong(Chain.Kept::takenAtMs),
+                                old.uploads().stream().mapToLong(each -> each.backup().takenAtMs()))
+                        .max()
+                        .orElse(0);
+        return new RuleChange.Old(periodsOf(old.rules()), old.grace(), newestMs);
+    }
+
+    /** For people: the previous rules that retain more than the present ones. */
+    public static Optional<RetentionGrace> graceInForce(Schedule schedule, long nowMs) {
+        return RetentionGrace.of(
+                RetentionGrace.previousOf(schedule.grace())
+                        .filter(each -> !covers(periodsOf(schedule.rules()), each)),
+                nowMs,
+                Optional.empty());
     }
 
     /** Manual backups go by the shortest rule, so even an added rule can shorten retention. */
-    static boolean covers(List<BackupRule> next, RetentionGrace.Previous old) {
-        return old.coveredBy(next.stream().map(BackupRule::periods).toList())
-                && BackupRule.shortest(next).keepMs() >= BackupRule.shortest(rulesOf(old)).keepMs();
+    static boolean covers(List<SnapshotSchedule.Rule> next, RetentionGrace.Previous old) {
+        return old.coveredBy(next)
+                && BackupRule.shortest(rulesOf(next)).keepMs()
+                        >= BackupRule.shortest(rulesOf(old.rules())).keepMs();
     }
 }

@@ -16,26 +16,28 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /** Chains begin, join and leave schedules, and end. */
 final class ScheduleChanges {
     private ScheduleChanges() {}
 
-    static long reschedule(Edit edit, BackupChange.SetSchedule order, Optional<Long> graceMs) {
+    static long reschedule(
+            Edit edit,
+            BackupChange.SetSchedule order,
+            Optional<Long> graceMs,
+            Replacing replacing) {
         Backups before = edit.backups();
         long id = set(edit, order);
         Schedule next = Objects.requireNonNull(edit.backups().schedules().get(id));
-        Stream<RetentionGrace.Previous> previous =
+        List<RuleChange.Old> old =
                 next.chains().stream()
                         .flatMap(chain -> before.scheduleOf(chain).stream())
-                        .flatMap(old -> Retention.replaced(old, next.rules(), order.atMs(), false));
-        edit.set(
-                edit.backups()
-                        .with(
-                                next.governed(
-                                        List.of(),
-                                        RetentionGrace.of(previous, order.atMs(), graceMs))));
+                        .map(schedule -> Retention.before(before, schedule))
+                        .toList();
+        Optional<RetentionGrace> grace =
+                replacing.grace(
+                        old, Retention.periodsOf(next.rules()), RuleChange.Cause.SCHEDULE, graceMs);
+        edit.set(edit.backups().with(next.governed(List.of(), grace)));
         return id;
     }
 

@@ -1,0 +1,220 @@
+package io.mirach.server.metadata;
+
+import static io.mirach.server.metadata.BackupSite.MINUTE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mirach.admin.backup.work.JobStep;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.RetentionGrace;
+import io.mirach.model.SnapshotSchedule;
+import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
+import io.mirach.model.backup.BackupPolicy;
+import io.mirach.model.backup.BackupRule;
+import io.mirach.server.admin.volume.SnapshotRescheduling;
+import io.mirach.server.backup.RetentionClock;
+import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Retention;
+import io.mirach.server.metadata.backup.Schedule;
+import io.mirach.server.placement.Upkeep;
+import io.mirach.server.time.AgreedTime;
+import io.mirach.server.time.WrongClocks;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Second changes and wrong clocks take nothing from what a first change has promised. */
+class PromisedRetentionTest {
+    private static final long DAY = 1440 * MINUTE;
+    private static final BackupRule BRIEF = new BackupRule(MINUTE, MINUTE, false);
+    private static final BackupRule MONTH = new BackupRule(60 * MINUTE, 30 * DAY, false);
+    private static final BackupRule LONGER = new BackupRule(60 * MINUTE, 60 * DAY, false);
+    private static final Optional<Long> DEFAULT = Optional.empty();
+
+    private final BackupSite site = new BackupSite(1);
+    private final VolumeId db = site.create("db");
+    private long aheadMs;
+
+    @BeforeEach
+    void takeABackupForAMonth() {
+        level(ClusterLevel.KEPT_RETENTION);
+        site.nowMs += 100 * DAY;
+        policy("gold", MONTH, DEFAULT);
+        policy("tin", BRIEF, DEFAULT);
+        tag("gold");
+        site.backUp(schedule().id());
+    }
+
+    private void level(int level) {
+        site.state = site.state.with(new ClusterLevel(level, level));
+    }
+
+    private AgreedTime time() {
+        WrongClocks clocks = new WrongClocks(() -> Instant.ofEpochMilli(site.nowMs));
+        return (aheadMs == 0 ? clocks.hear(0, 0, 0) : clocks.hearOfJump(aheadMs)).clock().time();
+    }
+
+    private RetentionClock clock() {
+        return new RetentionClock(site.state, time());
+    }
+
+    private Schedule schedule() {
+        return site.backups().schedulesOf(db).get(0);
+    }
+
+    private void policy(String name, BackupRule rule, Optional<Long> graceMs) {
+        Optional<String> none = Optional.empty();
+        var policy =
+                new BackupPolicy(
+                        name, none, Optional.of("backup=" + name), none, "paris", List.of(rule));
+        change(new BackupChange.SetPolicy(policy, graceMs, time().toSchedule(), site.seed));
+    }
+
+    private void own(BackupRule rule, Optional<Long> graceMs) {
+        var plain =
+                new BackupChange.SetSchedule(
+                        List.of(db), "paris", List.of(rule), false, time().toSchedule(), site.seed);
+        change(new BackupChange.Reschedule(plain, graceMs));
+    }
+
+    private void tag(String value) {
+        var tags = new VolumeLabels.Change(Optional.empty(), Map.of("backup", value), List.of());
+        site.log(new VolumeCommand.SetLabels(db, tags)).orThrow();
+        change(new BackupChange.ApplyPolicies(List.of(db), time().toSchedule(), site.seed));
+    }
+
+    private void change(BackupChange.OfPolicies change) {
+        site.change(clock().toLog(change));
+    }
+
+    /** Whether the first backup outlives another one that is taken that much later. */
+    private boolean staysAfter(long ms) {
+        site.nowMs += ms;
+        site.change(new BackupChange.OrderBackup(site.chain(db).id()));
+        site.backUp(schedule().id());
+        return site.chain(db).kept().get(0).number() == 1;
+    }
+
+    private void requireStaysFor(long ms) {
+        assertThat(staysAfter(ms - 10 * MINUTE)).as("just before its date").isTrue();
+        assertThat(staysAfter(10 * MINUTE)).as("after its date").isFalse();
+    }
+
+    @Test
+    void aLongerPolicyThatIsUndoneLeavesWhatARetaggedVolumeRetains() {
+        tag("tin");
+        policy("tin", LONGER, DEFAULT);
+        assertThat(RetentionGrace.previousOf(Retention.graceInForce(schedule(), site.nowMs)))
+                .as("rules that add nothing are not shown")
+                .noneMatch(old -> old.rules().contains(MONTH.periods()));
+        policy("tin", BRIEF, DEFAULT);
+        requireStaysFor(30 * DAY);
+    }
+
+    @Test
+    void theReleasedCommandsKeepTheirEffect() {
+        level(ClusterLevel.POLICIES);
+        tag("tin");
+        policy("tin", LONGER, DEFAULT);
+        policy("tin", BRIEF, DEFAULT);
+        requireStaysFor(DAY);
+    }
+
+    @Test
+    void aLongerScheduleThatIsUndoneLeavesALongGracePeriod() {
+        own(BRIEF, Optional.of(7 * DAY));
+        own(LONGER, DEFAULT);
+        own(BRIEF, DEFAULT);
+        requireStaysFor(7 * DAY);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"7, true", "0, false"})
+    void aPolicyCutsEarlierGracePeriodsOnlyWithZero(long days, boolean stays) {
+        tag("tin");
+        policy("tin", BRIEF, Optional.of(days * DAY));
+        assertThat(staysAfter(8 * DAY)).isEqualTo(stays);
+    }
+
+    @Test
+    void aSchedulesGracePeriodReplacesEarlierOnes() {
+        tag("tin");
+        own(BRIEF, Optional.of(7 * DAY));
+        requireStaysFor(7 * DAY);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-45, 45})
+    void retaggingUnderWrongClocksKeepsTheWholeRetention(long days) {
+        policy("lead", new BackupRule(MINUTE, 2 * MINUTE, false), DEFAULT);
+        aheadMs = days * DAY;
+        tag("tin");
+        tag("lead");
+        aheadMs = 0;
+        requireStaysFor(30 * DAY);
+    }
+
+    @Test
+    void aGracePeriodIsNotCountedFromAClockThatIsBehind() {
+        aheadMs = -45 * DAY;
+        policy("gold", BRIEF, DEFAULT);
+        aheadMs = 0;
+        requireStaysFor(DAY);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-45, 45})
+    void atLevel5AChangeThatWrongClocksWouldSpoilWaits(long days) {
+        level(ClusterLevel.POLICIES);
+        tag("tin");
+        aheadMs = days * DAY;
+        assertThat(clock().mayCatchUp(db)).isFalse();
+        assertThat(clock().mayCatchUp(site.create("new"))).isTrue();
+        policy("unrelated", MONTH, DEFAULT);
+        assertThatThrownBy(() -> policy("tin", BRIEF, Optional.of(40 * DAY)))
+                .hasMessageContaining("clocks");
+    }
+
+    @Test
+    void aBackupWithAFutureDateExpiresNothing() {
+        long trueMs = site.nowMs;
+        site.nowMs += 45 * DAY;
+        var published =
+                new JobStep.Published(schedule().id(), site.begin(schedule().id()), List.of());
+        assertThat(clock().letsExpire(published)).isTrue();
+        site.nowMs = trueMs;
+        assertThat(clock().letsExpire(published)).isFalse();
+    }
+
+    private SnapshotSchedule snapshots(BackupRule rule, Optional<Long> graceMs) {
+        var asked = Optional.of(new SnapshotSchedule(List.of(rule.periods())));
+        var next = new SnapshotRescheduling(site.volume(db), asked, graceMs, time()).next();
+        site.log(new VolumeCommand.SetSchedule(db, next)).orThrow();
+        return next.orElseThrow();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, -45, 45})
+    void snapshotsKeepTheirGracePeriodLikewise(long days) {
+        snapshots(new BackupRule(DAY, 30 * DAY, false), DEFAULT);
+        site.log(new SnapshotCommand.CreateSnapshot(db, "first", site.nowMs, true)).orThrow();
+        site.settle();
+        aheadMs = Math.min(0, days * DAY);
+        snapshots(BRIEF, Optional.of(7 * DAY));
+        aheadMs = days * DAY;
+        snapshots(new BackupRule(DAY, 60 * DAY, false), DEFAULT);
+        SnapshotSchedule undone = snapshots(BRIEF, DEFAULT);
+
+        assertThat(Upkeep.expired(undone, site.image(), site.volume(db), site.nowMs + 7 * DAY - 1))
+                .isEmpty();
+        assertThat(Upkeep.expired(undone, site.image(), site.volume(db), site.nowMs + 50 * DAY))
+                .hasSize(1);
+    }
+}
