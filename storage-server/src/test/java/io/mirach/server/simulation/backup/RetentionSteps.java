@@ -23,7 +23,7 @@ final class RetentionSteps {
     private static final long DAY = 24 * HOUR;
     private static final Map<Character, Long> UNITS =
             Map.of('s', 1000L, 'm', MINUTE, 'h', HOUR, 'd', DAY);
-    private static final int LAST_STEPS = 10;
+    private static final int ROUNDS = 2;
     private static final String TAG = "tier";
     private static final List<String> TIERS = List.of("gold", "tin");
     private static final List<BackupRule> BRIEF = List.of(rule(MINUTE, MINUTE));
@@ -82,22 +82,27 @@ final class RetentionSteps {
      */
     void changeUnderWrongClocks(Disk disk) {
         stage.hostsOf(stage.other(disk.site)).forEach(WorkerHost::stop);
-        if (world.chance(0.8)) {
-            volumes.unschedule(disk);
-            addPolicies(disk.site);
-            retag(disk, "gold");
-        }
-        backUp(disk);
-        for (int i = 0; i < LAST_STEPS; i++) {
-            switch (world.random().nextInt(8)) {
-                case 0, 1 -> withWrongClocks(disk);
-                case 2 -> backUp(disk);
-                case 3 -> backUpAfter(disk, 2 * MINUTE);
-                default -> change(disk);
+        // Few steps in each, since one that cuts retention short hides what the others have lost.
+        for (int round = 0; round < ROUNDS; round++) {
+            if (world.chance(0.9)) {
+                volumes.unschedule(disk);
+                addPolicies(disk.site);
+                retag(disk, "gold");
             }
+            backUp(disk);
+            if (world.chance(0.6)) {
+                retag(disk, "tin");
+            }
+            for (int i = world.random().nextInt(1, 5); i > 0; i--) {
+                switch (world.random().nextInt(8)) {
+                    case 0, 1, 2 -> withWrongClocks(disk);
+                    case 3 -> backUpAfter(disk, 2 * MINUTE);
+                    case 4 -> change(disk);
+                    default -> changePolicy(disk);
+                }
+            }
+            backUpAfter(disk, DAY + 10 * MINUTE);
         }
-        backUpAfter(disk, 10 * MINUTE);
-        backUpAfter(disk, DAY);
         stage.hosts.forEach(WorkerHost::start);
     }
 
@@ -135,8 +140,7 @@ final class RetentionSteps {
 
     private void changePolicy(Disk disk) {
         Site site = disk.site;
-        var request =
-                new BackupPolicyRequest(policy(tierOf(disk), world.oneOf(RULES)), anyGrace());
+        var request = new BackupPolicyRequest(policy(tierOf(disk), world.oneOf(RULES)), anyGrace());
         replace(
                 "set policy",
                 disk,
@@ -206,7 +210,7 @@ final class RetentionSteps {
     private void withWrongClocks(Disk disk) {
         Site site = disk.site;
         List<WorkerHost> hosts = stage.hostsOf(site);
-        long aheadMs = world.oneOf(List.of(12 * MINUTE, 45 * DAY, 45 * DAY, -2 * HOUR, -45 * DAY));
+        long aheadMs = world.oneOf(List.of(12 * MINUTE, 45 * DAY, 45 * DAY, -45 * DAY));
         WrongClocks clocks = new WrongClocks(Scheduler::now);
         switch (world.random().nextInt(6)) {
             case 0 -> clocks.hear(0, 0, 0).hear(0, aheadMs);
@@ -227,9 +231,9 @@ final class RetentionSteps {
                     hosts.forEach(WorkerHost::start);
                 });
         // Then a backup begins by the wrong time, and is published by the right one.
-        boolean stalls = world.chance(0.5);
+        boolean stalls = world.chance(0.4);
         hosts.forEach(host -> host.reachesStore = !stalls);
-        for (int i = world.random().nextInt(3); i > 0; i--) {
+        for (int i = world.random().nextInt(1, 3); i > 0; i--) {
             change(disk);
         }
         backUp(disk);
