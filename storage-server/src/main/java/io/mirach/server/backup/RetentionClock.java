@@ -16,13 +16,11 @@ import io.mirach.server.metadata.backup.RuleChange;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.time.AgreedTime;
 import java.util.Optional;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * The leader's part in retention: no backup and no grace period ends by a date that the clocks do
  * not confirm. Pure.
  */
-@NullMarked
 public record RetentionClock(MetaState state, AgreedTime time) {
     /** Retention counts back from the published backup, so its date must have come. */
     public boolean letsExpire(JobStep step) {

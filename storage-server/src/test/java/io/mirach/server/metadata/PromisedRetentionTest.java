@@ -10,20 +10,32 @@ import io.mirach.model.RetentionGrace;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
+import io.mirach.model.trust.Caller;
+import io.mirach.server.admin.backup.BackupDesk;
+import io.mirach.server.admin.backup.ChainAdmin;
+import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.volume.SnapshotRescheduling;
+import io.mirach.server.backup.Dispatch;
 import io.mirach.server.backup.RetentionClock;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Retention;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.placement.Upkeep;
 import io.mirach.server.time.AgreedTime;
+import io.mirach.server.time.ClusterClock;
 import io.mirach.server.time.WrongClocks;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,10 +82,13 @@ class PromisedRetentionTest {
     }
 
     private void policy(String name, BackupRule rule, Optional<Long> graceMs) {
+        policy(name, List.of(rule), graceMs);
+    }
+
+    private void policy(String name, List<BackupRule> rules, Optional<Long> graceMs) {
         Optional<String> none = Optional.empty();
         var policy =
-                new BackupPolicy(
-                        name, none, Optional.of("backup=" + name), none, "paris", List.of(rule));
+                new BackupPolicy(name, none, Optional.of("backup=" + name), none, "paris", rules);
         change(new BackupChange.SetPolicy(policy, graceMs, time().toSchedule(), site.seed));
     }
 
@@ -94,11 +109,16 @@ class PromisedRetentionTest {
         site.change(clock().toLog(change));
     }
 
+    /** Orders a backup; returns its schedule. */
+    private long ordered() {
+        site.change(new BackupChange.OrderBackup(site.chain(db).id()));
+        return schedule().id();
+    }
+
     /** Whether the first backup outlives another one that is taken that much later. */
     private boolean staysAfter(long ms) {
         site.nowMs += ms;
-        site.change(new BackupChange.OrderBackup(site.chain(db).id()));
-        site.backUp(schedule().id());
+        site.backUp(ordered());
         return site.chain(db).kept().get(0).number() == 1;
     }
 
@@ -133,6 +153,52 @@ class PromisedRetentionTest {
         own(LONGER, DEFAULT);
         own(BRIEF, DEFAULT);
         requireStaysFor(7 * DAY);
+    }
+
+    @Test
+    void manyLongerPoliciesDoNotRetainWhatNoRuleDid() {
+        long manualMs = site.backUp(ordered()).get(0).takenAtMs();
+        policy("gold", List.of(BRIEF, MONTH), Optional.of(0L));
+        for (int more = 1; more <= 20; more++) {
+            var longer = new BackupRule(MONTH.everyMs(), MONTH.keepMs() + more * DAY, false);
+            policy("step-" + more, List.of(BRIEF, longer), DEFAULT);
+            tag("step-" + more);
+        }
+        assertThat(staysAfter(DAY)).isTrue();
+        assertThat(site.chain(db).kept()).noneMatch(each -> each.takenAtMs() == manualMs);
+    }
+
+    @Test
+    void aLockOutlastsClocksThatHaveNeverAgreed() {
+        own(new BackupRule(MINUTE, DAY, true), DEFAULT);
+        BackupId locked = site.backUp(ordered()).get(0).id();
+        site.change(new BackupChange.Unschedule(locked.chain()));
+        WrongClocks clocks = new WrongClocks(() -> Instant.ofEpochMilli(site.nowMs));
+        ScheduledExecutorService mapThread = new ScheduledThreadPoolExecutor(1);
+        try {
+            ChainAdmin admin = admin(clocks.hear(2 * DAY, 3 * DAY).clock(), mapThread);
+            assertThatThrownBy(() -> admin.remove(locked)).hasMessageContaining("is locked");
+            assertThatThrownBy(() -> admin.remove(locked.chain()))
+                    .hasMessageContaining("is locked");
+
+            clocks.hear(2 * DAY, 2 * DAY, 2 * DAY);
+            admin.remove(locked);
+            assertThat(site.backups().chain(locked.chain()).kept()).hasSize(1);
+        } finally {
+            mapThread.shutdownNow();
+        }
+    }
+
+    private ChainAdmin admin(ClusterClock clock, ScheduledExecutorService mapThread) {
+        ClusterMap map = new ClusterMap(site.image(), mapThread);
+        DirectMetaLog log = new DirectMetaLog(site.state, site::become);
+        MetaGroup meta = new MetaGroup(() -> Optional.of(log), null);
+        meta.reached(site.state, 0);
+        NodeObservations observations = new NodeObservations(() -> 0, () -> 3);
+        MetaLeader leader =
+                new MetaLeader(map, meta, observations, null, null, clock, null)
+                        .as(Caller.anyone(""), "DELETE");
+        return new ChainAdmin(new BackupDesk(leader, new Dispatch(meta, map, clock)));
     }
 
     @ParameterizedTest
@@ -194,10 +260,26 @@ class PromisedRetentionTest {
     }
 
     private SnapshotSchedule snapshots(BackupRule rule, Optional<Long> graceMs) {
-        var asked = Optional.of(new SnapshotSchedule(List.of(rule.periods())));
+        return snapshots(rule.periods(), graceMs);
+    }
+
+    private SnapshotSchedule snapshots(SnapshotSchedule.Rule rule, Optional<Long> graceMs) {
+        var asked = Optional.of(new SnapshotSchedule(List.of(rule)));
         var next = new SnapshotRescheduling(site.volume(db), asked, graceMs, time()).next();
         site.log(new VolumeCommand.SetSchedule(db, next)).orThrow();
         return next.orElseThrow();
+    }
+
+    @Test
+    void snapshotRulesMayBeMoreFrequentThanThoseOfBackups() {
+        site.log(new SnapshotCommand.CreateSnapshot(db, "first", site.nowMs, true)).orThrow();
+        site.settle();
+        var longer = new SnapshotSchedule.Rule(5_000, 2 * MINUTE);
+        snapshots(new SnapshotSchedule.Rule(5_000, MINUTE), Optional.of(0L));
+        snapshots(longer, DEFAULT);
+        assertThat(RetentionGrace.previousOf(snapshots(BRIEF, DEFAULT).grace()))
+                .map(RetentionGrace.Previous::rules)
+                .containsExactly(List.of(longer));
     }
 
     @ParameterizedTest

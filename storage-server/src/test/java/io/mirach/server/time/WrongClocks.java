@@ -30,7 +30,9 @@ public final class WrongClocks {
         return vote(Optional.empty(), 0, aheadMs);
     }
 
-    /** All clocks jumped so long ago that the cluster's time follows them. Only as the first vote. */
+    /**
+     * All clocks jumped so long ago that the cluster's time follows them. Only as the first vote.
+     */
     public WrongClocks hearOfJump(long aheadMs) {
         return vote(
                 Optional.of(truth.millis()),

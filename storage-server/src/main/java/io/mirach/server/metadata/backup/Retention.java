@@ -3,6 +3,8 @@ package io.mirach.server.metadata.backup;
 import io.mirach.model.RetentionGrace;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.backup.BackupRule;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -150,8 +152,11 @@ public final class Retention {
 
     /** Manual backups go by the shortest rule, so even an added rule can shorten retention. */
     static boolean covers(List<SnapshotSchedule.Rule> next, RetentionGrace.Previous old) {
-        return old.coveredBy(next)
-                && BackupRule.shortest(rulesOf(next)).keepMs()
-                        >= BackupRule.shortest(rulesOf(old.rules())).keepMs();
+        return old.coveredBy(next) && manualKeepMs(next) >= manualKeepMs(old.rules());
+    }
+
+    private static long manualKeepMs(List<SnapshotSchedule.Rule> rules) {
+        return Collections.min(rules, Comparator.comparingLong(SnapshotSchedule.Rule::everyMs))
+                .keepMs();
     }
 }

@@ -3,14 +3,15 @@ package io.mirach.server.metadata.backup;
 import io.mirach.model.RetentionGrace;
 import io.mirach.model.RetentionGrace.Previous;
 import io.mirach.model.SnapshotSchedule;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
  * What existing backups or snapshots keep when their retention rules change. Replaced rules stay
- * until their end has passed, or a person moves it. That holds also while newer rules retain more,
- * since those can be replaced in turn. Pure.
+ * until their end has passed, or a person moves it. That holds also while the present rules retain
+ * more, since those can be replaced in turn. Pure.
  *
  * @param passedMs what has passed whichever clocks are right; only this ends a grace period
  * @param latestMs how late it may be; a grace period counts from here
@@ -52,7 +53,26 @@ public record RuleChange(long passedMs, long latestMs) implements Replacing {
                 before.stream()
                         .filter(old -> !old.rules().equals(next))
                         .map(old -> replaced(old, cause, graceMs));
-        return RetentionGrace.of(Stream.concat(earlier, replaced), passedMs, Optional.empty());
+        return RetentionGrace.of(
+                needed(Stream.concat(earlier, replaced)), passedMs, Optional.empty());
+    }
+
+    /** Too many would be merged into one that retains everything, perhaps for years. */
+    private static Stream<Previous> needed(Stream<Previous> all) {
+        List<Previous> needed = new ArrayList<>();
+        for (Previous each : all.toList()) {
+            if (needed.stream().noneMatch(other -> includes(other, each))) {
+                needed.removeIf(other -> includes(each, other));
+                needed.add(each);
+            }
+        }
+        return needed.stream();
+    }
+
+    private static boolean includes(Previous more, Previous less) {
+        return more.changedAtMs() >= less.changedAtMs()
+                && more.untilMs() >= less.untilMs()
+                && Retention.covers(more.rules(), less);
     }
 
     private Previous moved(Previous earlier, Cause cause, long graceMs) {

@@ -38,9 +38,9 @@ import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.RecoveryCommand;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
-import io.mirach.server.metadata.backup.Backups;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -68,6 +68,7 @@ final class Site {
 
     /** The ids of the snapshots that existed at any recovery. */
     final Set<Long> recoveredSnapshots = new HashSet<>();
+
     interface Watcher {
         /** Only for a command that has changed the records of backups. */
         void applied(MetaCommand command, Backups before, Backups after);
