@@ -58,7 +58,7 @@ class CapacityTest extends HeardCluster {
     @Test
     void otherFilesLowerTheCapacityButNotTheReserve() {
         live(3);
-        heardOn(1, "a", dir(1, 3, 2, Room.SCARCE));
+        heardOn(1, "a", dir(1, 3, 1, Room.SCARCE));
         assertThat(usable().freeBytes()).isZero();
         assertThat(warnings()).containsExactly("NEAR_FULL: /1 on node node-1 is nearly full");
     }

@@ -1,5 +1,7 @@
 package io.mirach.server.simulation.backup;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.mirach.admin.backup.AddStoreRequest;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
@@ -138,7 +140,7 @@ final class Recoveries {
         stage.officer.create(site);
         volumes.create(site);
         Disk disk = stage.ledger.disks.get(0);
-        volumes.backUp(disk).orElseThrow();
+        assertThat(volumes.backUp(disk)).isPresent();
         Site.Saved survivor = site.save();
         BackupId forgotten = volumes.backUp(disk).orElseThrow().id;
 
