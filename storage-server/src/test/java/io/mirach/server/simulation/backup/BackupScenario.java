@@ -193,6 +193,7 @@ public final class BackupScenario {
         if (standbys.of(source).isEmpty()) {
             return;
         }
+        plain &= !sharesStandbyWithSplitBrain(source);
         plain &= !interlude();
         if (source.exists() && planned) {
             volumes.write(source);
@@ -215,6 +216,13 @@ public final class BackupScenario {
         if (planned && source.exists() && world.chance(0.7)) {
             standbys.demote(source, false);
         }
+    }
+
+    /** The other site writes to a volume of the same schedule, and no failback has ended that. */
+    private boolean sharesStandbyWithSplitBrain(Disk source) {
+        return !source.superseded
+                && standbys.of(source).orElseThrow().volumes().stream()
+                        .anyMatch(member -> ledger.newestOf(member.chain()).disk.superseded);
     }
 
     private boolean interlude() {

@@ -33,6 +33,9 @@ final class Disk {
     /** Its user has given up what it wrote in a split brain. */
     boolean failedBack;
 
+    /** A standby of it was promoted. */
+    boolean superseded;
+
     /** What it held before the recoveries of its placement group since its last write. */
     private final List<Content> beforeLosses = new ArrayList<>();
 

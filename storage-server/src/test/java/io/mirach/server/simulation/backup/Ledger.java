@@ -128,6 +128,7 @@ final class Ledger implements Bucket.Watcher {
     Disk opened(Site site, VolumeId id, Optional<Disk> promotedFrom) {
         if (disk(site, id).isEmpty()) {
             disks.add(new Disk(site, id, promotedFrom));
+            promotedFrom.ifPresent(source -> source.superseded = true);
         }
         return disk(site, id).orElseThrow();
     }
