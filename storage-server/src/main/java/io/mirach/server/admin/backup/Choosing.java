@@ -262,7 +262,7 @@ public final class Choosing {
 
     private boolean isForgotten(BackupId backup) {
         Chain now = desk.backups().chain(backup.chain());
-        return now.phase() != Chain.Phase.FROZEN && backup.number() > now.lastNumber();
+        return now.phase() != Chain.Phase.FROZEN && backup.number() > desk.backups().newestOwn(now);
     }
 
     private Chosen ask(Chain chain, Optional<Long> atMs, Optional<Long> number) {

@@ -121,6 +121,16 @@ public record Backups(
         return Optional.ofNullable(index.schedules.get(chain)).map(schedules::get);
     }
 
+    /** The highest number whose manifest this cluster may have written. */
+    public long newestOwn(Chain chain) {
+        boolean uploading =
+                scheduleOf(chain.id())
+                        .flatMap(Schedule::run)
+                        .filter(run -> !run.complete())
+                        .isPresent();
+        return chain.decided().orElse(chain.lastNumber() - (uploading ? 1 : 0));
+    }
+
     public List<Schedule> schedulesOf(VolumeId volume) {
         return chainsOf(volume).stream().flatMap(chain -> scheduleOf(chain.id()).stream()).toList();
     }

@@ -30,7 +30,7 @@ final class Reversion {
      */
     static void beforeEnd(Edit edit, UUID id) {
         if (edit.level() >= ClusterLevel.REVERSIONS) {
-            long own = newestOwn(edit.backups(), edit.backups().chain(id));
+            long own = edit.backups().newestOwn(edit.backups().chain(id));
             edit.change(id, chain -> chain.decided = Optional.of(own));
         }
     }
@@ -43,7 +43,7 @@ final class Reversion {
         }
         if (isGivenUp(edit.backups(), chain)
                 || (!step.differs()
-                        && step.backup().number() <= newestOwn(edit.backups(), chain))) {
+                        && step.backup().number() <= edit.backups().newestOwn(chain))) {
             throw Edit.superseded();
         }
         Optional<Schedule> schedule = edit.backups().scheduleOf(chain.id());
@@ -69,15 +69,6 @@ final class Reversion {
         WrappingKey key = backups.keys().get(chain.terms().key());
         return chain.phase() == Chain.Phase.REMOVING
                 && (chain.decided().isEmpty() || key == null || key.erasure().isPresent());
-    }
-
-    private static long newestOwn(Backups backups, Chain chain) {
-        boolean uploading =
-                backups.scheduleOf(chain.id())
-                        .flatMap(Schedule::run)
-                        .filter(run -> !run.complete())
-                        .isPresent();
-        return chain.decided().orElse(chain.lastNumber() - (uploading ? 1 : 0));
     }
 
     private static void freeze(Edit edit, UUID id, long atMs) {

@@ -95,6 +95,7 @@ public final class FailoverStories {
             world.pause(World.SECOND);
         }
         Recoveries.aForgottenBackupIsVerifiedDaily(world, folder.resolve("frozen"));
+        Recoveries.aRestoreDoesNotPassOverAForgottenBackup(world, folder.resolve("reverted"));
     }
 
     private Disk create(Site site, String name) {

@@ -1,10 +1,14 @@
 package io.mirach.server.simulation.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.admin.backup.AddStoreRequest;
+import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.work.JobReport;
+import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -13,6 +17,8 @@ import io.mirach.server.simulation.world.World;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** Recoveries in the middle of a backup, and what must hold after any recovery. */
@@ -129,10 +135,7 @@ final class Recoveries {
                 });
     }
 
-    /** No seed lasts a day. */
-    static void aForgottenBackupIsVerifiedDaily(World world, Path folder) {
-        Stage stage = new Stage(world, folder, new HashMap<>());
-        Volumes volumes = new Volumes(stage);
+    private static Disk firstBackedUp(Stage stage, Volumes volumes) {
         Site site = stage.sites.get(0);
         stage.hostsOf(site).forEach(WorkerHost::start);
         site.chains().addStore(new AddStoreRequest(Stage.STORE, "/" + Stage.STORE));
@@ -141,6 +144,48 @@ final class Recoveries {
         volumes.create(site);
         Disk disk = stage.ledger.disks.get(0);
         assertThat(volumes.backUp(disk)).isPresent();
+        return disk;
+    }
+
+    /** The reverted cluster has begun a backup with the number of the one that it forgot. */
+    static void aRestoreDoesNotPassOverAForgottenBackup(World world, Path folder) {
+        Stage stage = new Stage(world, folder, new HashMap<>());
+        Volumes volumes = new Volumes(stage);
+        Disk disk = firstBackedUp(stage, volumes);
+        Site site = disk.site;
+        Site.Saved earlier = site.save();
+        BackupId forgotten = volumes.backUp(disk).orElseThrow().id;
+        site.revertTo(earlier);
+        CompletableFuture<JobReport> held = new CompletableFuture<>();
+        for (WorkerHost host : stage.hostsOf(site)) {
+            host.pausesAt =
+                    report ->
+                            report.step().orElse(null) instanceof JobStep.Unexpected
+                                    && held.complete(report);
+        }
+        site.chains().backUp(forgotten.chain());
+        stage.await(site, held::isDone);
+
+        BackupRestoreRequest byName =
+                new BackupRestoreRequest(
+                        Stage.STORE,
+                        disk.name(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of("copy"),
+                        Optional.empty());
+        assertThatThrownBy(() -> site.restores().restore(byName))
+                .hasMessageContaining("that this cluster does not remember");
+        stage.hosts.forEach(WorkerHost::stop);
+        world.pause(World.SECOND);
+    }
+
+    /** No seed lasts a day. */
+    static void aForgottenBackupIsVerifiedDaily(World world, Path folder) {
+        Stage stage = new Stage(world, folder, new HashMap<>());
+        Volumes volumes = new Volumes(stage);
+        Disk disk = firstBackedUp(stage, volumes);
+        Site site = disk.site;
         Site.Saved survivor = site.save();
         BackupId forgotten = volumes.backUp(disk).orElseThrow().id;
 
