@@ -54,7 +54,7 @@ final class Search {
         Backup backup =
                 byId.isPresent()
                         ? in(byId.get()).orElseThrow(() -> Candidate.notFound(wanted(), List.of()))
-                        : byName(own);
+                        : byName(own.map(this::withNewestStored));
         ListedChain.Summary chain = summary(backup.id().chain());
         if (number.isEmpty()) {
             successor(backup.id().chain())
@@ -97,6 +97,23 @@ final class Search {
                         backup.others(),
                         complete,
                         List.copyOf(warnings)));
+    }
+
+    /** The log of a reverted cluster lacks backups, which may show a split brain. */
+    private Candidate withNewestStored(Candidate own) {
+        long storedAtMs =
+                reader(own.chain())
+                        .summary(records, source::equals)
+                        .candidate()
+                        .map(Candidate::newestAtMs)
+                        .orElse(0L);
+        return new Candidate(
+                own.chain(),
+                own.name(),
+                own.project(),
+                own.terms(),
+                Math.max(own.newestAtMs(), storedAtMs),
+                own.record());
     }
 
     private ListedChain reader(UUID id) {

@@ -81,6 +81,7 @@ public final class FailoverStories {
                         FailoverStories::aSecondStandbyIsNotPromotedUnawares,
                         FailoverStories::aPromotionFromAnEndedChainIsASplitBrainUntilAPersonEndsIt,
                         FailoverStories::aFailbackGoesByIdentityAndNotByName,
+                        FailoverStories::aRevertedSiteStillSeesASplitBrain,
                         FailoverStories::aSlowStoreIsWaitedFor,
                         FailoverStories::theNextBackupReplacesADamagedKeyObject,
                         FailoverStories::aSilentStoreCountsAsUnreachable,
@@ -322,6 +323,30 @@ public final class FailoverStories {
         volumes.delete(db);
         assertThatThrownBy(() -> follow(east, Optional.empty(), true))
                 .hasMessageContaining("not known to be a copy");
+    }
+
+    private void aRevertedSiteStillSeesASplitBrain() {
+        promote(PLAIN);
+        Disk promoted = stage.ledger.opened(west, west.idOf("db"), Optional.of(db));
+        assertThat(volumes.backUp(promoted)).isPresent();
+        volumes.schedule(promoted, true);
+        assertThat(volumes.backUp(promoted)).isPresent();
+        Site.Saved earlier = west.save();
+        schedule(true, "db");
+        long forgottenAtMs = volumes.backUp(promoted).orElseThrow().atMs;
+        west.revertTo(earlier);
+        west.recover();
+
+        BackupRestoreRequest request =
+                new BackupRestoreRequest(
+                        Stage.STORE,
+                        "db",
+                        Optional.of(forgottenAtMs),
+                        Optional.empty(),
+                        Optional.of("copy"),
+                        Optional.empty());
+        assertThatThrownBy(() -> west.restores().restore(request))
+                .hasMessageContaining("several chains have backups of 'db'");
     }
 
     private void aSlowStoreIsWaitedFor() {
