@@ -42,8 +42,7 @@ final class Reversion {
             return;
         }
         if (isGivenUp(edit.backups(), chain)
-                || (!step.differs()
-                        && step.backup().number() <= edit.backups().newestOwn(chain))) {
+                || (!step.differs() && step.backup().number() <= edit.backups().newestOwn(chain))) {
             throw Edit.superseded();
         }
         Optional<Schedule> schedule = edit.backups().scheduleOf(chain.id());
