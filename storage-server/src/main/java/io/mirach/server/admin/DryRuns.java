@@ -102,6 +102,6 @@ record DryRuns(List<ApiRoutes.Row> rows) {
         return new MirachException(
                         ErrorCode.INVALID_ARGUMENT,
                         "there is no dry run of " + call.method() + " " + call.path())
-                .withRemedy("see docs/dry-runs.md");
+                .withRemedy("see docs/http-api.md");
     }
 }

@@ -20,7 +20,7 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 
-/** The worker and the key officer of {@code docs/http-backups.md}, and what its words stand for. */
+/** The worker and the key officer of {@code backup-requests.txt}, and what its words stand for. */
 public final class BackupExamples implements AutoCloseable {
     private final Map<String, String> words = new HashMap<>();
     private final KeyFiles keys;

@@ -24,12 +24,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Each example of the pages about the API works as it stands, and as the API's description says.
- */
+/** Each example request works as it stands, and as the API's description says. */
 class HttpApiPageIT {
-    private static final Path PAGE = Path.of("../docs/http-api.md");
-    private static final Path BACKUPS = Path.of("../docs/http-backups.md");
+    private static final Path REQUESTS = Path.of("src/test/resources/api/requests.txt");
+    private static final Path BACKUPS = Path.of("src/test/resources/api/backup-requests.txt");
     private static final Pattern EXAMPLE =
             Pattern.compile(
                     "(?m)^(GET|POST|DELETE) (/\\S*)(?: (\\{.*}))?(?: (\\d{3}))?(?: until (.+))?$");
@@ -40,7 +38,7 @@ class HttpApiPageIT {
     private final HttpClient client = HttpClient.newHttpClient();
 
     @Test
-    void everyExampleIsAnsweredAsThePageSays(@TempDir Path folder) throws Exception {
+    void everyExampleIsAnsweredAsDescribed(@TempDir Path folder) throws Exception {
         List<String> wrong = new ArrayList<>();
         try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
             cluster.startAll();
@@ -49,7 +47,7 @@ class HttpApiPageIT {
             var described =
                     new DescribedApi(
                             send(cluster.httpAddresses().get(0), "GET", Routes.OPENAPI, "").body());
-            Matcher example = EXAMPLE.matcher(Files.readString(PAGE));
+            Matcher example = EXAMPLE.matcher(Files.readString(REQUESTS));
             int count = 0;
             while (example.find()) {
                 count++;
@@ -100,7 +98,7 @@ class HttpApiPageIT {
         }
     }
 
-    /** As the page advises, once more after 429 and 503, but for a node that is not there. */
+    /** As the manual advises, once more after 429 and 503, but for a node that is not there. */
     private HttpResponse<String> send(String node, String method, String path, String body) {
         HttpRequest request =
                 HttpRequest.newBuilder(URI.create("http://" + node + path))

@@ -164,9 +164,11 @@ class DryRunIT {
 
             follow(
                     session,
-                    Files.readString(Path.of("../docs/http-api.md"))
+                    Files.readString(Path.of("src/test/resources/api/requests.txt"))
                             .replace("10.0.0.4:7480", cluster.nodes.httpAddresses().get(0)));
-            follow(session, Files.readString(Path.of("../docs/http-backups.md")));
+            follow(
+                    session,
+                    Files.readString(Path.of("src/test/resources/api/backup-requests.txt")));
             var host =
                     new Gateway("host", "host", List.of(), List.of("nvme+plain://127.0.0.1:4420"));
             ClosedCluster.done(

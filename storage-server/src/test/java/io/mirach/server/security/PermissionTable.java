@@ -49,7 +49,7 @@ import java.util.stream.Stream;
 import org.assertj.core.api.Assertions;
 
 /**
- * Calls every route and opcode as everybody, and writes the tables of {@code docs/permissions.md}.
+ * Calls every route and opcode as everybody, and writes the tables of {@code api/permissions.md}.
  * Requests name nothing that exists, and their bodies are broken: who gets another answer than a
  * refusal was let in.
  */

@@ -70,7 +70,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Who may do what in a closed cluster. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PermissionsIT {
-    private static final Path PAGE = Path.of("../docs/permissions.md");
+    private static final Path TABLES = Path.of("src/test/resources/api/permissions.md");
     private static final long SIZE = 1 << 20;
 
     private ClosedCluster cluster;
@@ -98,12 +98,12 @@ class PermissionsIT {
     }
 
     @Test
-    void theManualHasWhatEveryRouteAndOpcodeAnswersToEveryCaller() throws Exception {
+    void theTablesHaveWhatEveryRouteAndOpcodeAnswersToEveryCaller() throws Exception {
         String seen = new PermissionTable(cluster).text();
         Path own =
                 Files.writeString(
                         Files.createDirectories(Path.of("target")).resolve("permissions.md"), seen);
-        assertThat(Files.readString(PAGE))
+        assertThat(Files.readString(TABLES))
                 .as("if that is meant, take the tables from %s", own)
                 .endsWith(seen);
     }

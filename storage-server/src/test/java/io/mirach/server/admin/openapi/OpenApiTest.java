@@ -88,7 +88,7 @@ class OpenApiTest {
 
     @Test
     void everyErrorCodeHasTheStatusThatTheManualGives() throws IOException {
-        List<String[]> rows = rowsOf("errors.md", "[A-Z_]+");
+        List<String[]> rows = rowsOf("../docs/errors.md", "[A-Z_]+");
         assertThat(rows).hasSize(ErrorCode.values().length - 1);
         for (String[] row : rows) {
             assertThat(
@@ -107,7 +107,7 @@ class OpenApiTest {
                 List.of(
                         "viewer operator admin project-user project-admin platform auditor gateway node client local stranger"
                                 .split(" "));
-        List<String[]> rows = rowsOf("permissions.md", "[A-Z]+ /\\S+");
+        List<String[]> rows = rowsOf("src/test/resources/api/permissions.md", "[A-Z]+ /\\S+");
         assertThat(rows).hasSameSizeAs(TABLE);
         for (String[] row : rows) {
             String[] call = row[1].toLowerCase(Locale.ROOT).split(" ", 2);
@@ -242,7 +242,7 @@ class OpenApiTest {
     }
 
     private static List<String[]> rowsOf(String page, String firstCell) throws IOException {
-        return Files.readAllLines(Path.of("../docs", page)).stream()
+        return Files.readAllLines(Path.of(page)).stream()
                 .filter(line -> line.matches("\\| `" + firstCell + "` \\|.*"))
                 .map(line -> line.split("[ `]*\\|[ `]*", -1))
                 .toList();
