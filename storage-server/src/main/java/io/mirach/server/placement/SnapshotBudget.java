@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * Every replica has the tables of all volumes with a slot in its group. Immutable.
  */
 public final class SnapshotBudget {
-    // Rounded up from the measurements in docs/scale.md.
+    // Rounded up from the measurements in docs/internals/memory.md.
     private static final long SNAPSHOT_BYTES_IN_GROUP = 64;
     private static final long VOLUME_BYTES_IN_GROUP = 768;
     private static final long SNAPSHOT_BYTES_IN_MAP = 240;
