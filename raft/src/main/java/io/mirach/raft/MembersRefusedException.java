@@ -12,7 +12,7 @@ public final class MembersRefusedException extends RuntimeException {
         OTHER_VOTERS,
         /** Another change is under way, or the last one is not yet committed. */
         CHANGE_UNDER_WAY,
-        /** A new member did not answer, or made no progress, so the change was given up. */
+        /** A new member made no progress, or too many voters lag, so the change was given up. */
         NO_PROGRESS,
         /** No group is changed so: more new voters than old ones, or its leader sent away. */
         NOT_ALLOWED

@@ -46,9 +46,15 @@ record LeaderOrders<R>(
             return CompletableFuture.failedFuture(
                     new IOException(peer + " is too far behind to take over"));
         }
+        return pause(executor)
+                .thenCompose(over -> offThread(() -> transferAt(peer, index, untilNanos)));
+    }
+
+    /** Until the next look at the followers' progress. */
+    static CompletableFuture<Void> pause(GroupThread executor) {
         CompletableFuture<Void> pause = new CompletableFuture<>();
         executor.schedule(() -> pause.complete(null), POLL.toNanos());
-        return pause.thenCompose(over -> offThread(() -> transferAt(peer, index, untilNanos)));
+        return pause;
     }
 
     private CompletableFuture<Void> transferred(CompletableFuture<RaftClientReply> replied) {
@@ -75,7 +81,8 @@ record LeaderOrders<R>(
                                                 group.view(),
                                                 group.calls().clientId(),
                                                 group.calls()::nextCallId,
-                                                executor)
+                                                executor,
+                                                config.electionTimeoutMax())
                                         .change(expectedVoters, voters, learners)
                                 : CompletableFuture.failedFuture(
                                         group.proposer().refused(Reason.NOT_LEADER)));

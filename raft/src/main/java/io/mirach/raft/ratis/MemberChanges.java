@@ -7,6 +7,7 @@ import io.mirach.raft.MembersRefusedException.Reason;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.Peer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -41,10 +41,12 @@ final class MemberChanges {
     private final ReplicaView view;
     private final ClientId clientId;
     private final LongSupplier callIds;
-    private final Executor executor;
+    private final GroupThread executor;
+    private final Duration patience;
 
     /**
      * @param executor the propose thread
+     * @param patience how long a step waits for its voters to catch up
      */
     MemberChanges(
             UUID self,
@@ -52,18 +54,31 @@ final class MemberChanges {
             ReplicaView view,
             ClientId clientId,
             LongSupplier callIds,
-            Executor executor) {
+            GroupThread executor,
+            Duration patience) {
         this.self = self;
         this.division = division;
         this.view = view;
         this.clientId = clientId;
         this.callIds = callIds;
         this.executor = executor;
+        this.patience = patience;
     }
 
     /** See {@link io.mirach.raft.ReplicatedLog#changeMembers}; this replica leads. */
     CompletableFuture<LogPosition> change(
             Set<UUID> expectedVoters, List<Peer> voters, List<Peer> learners) {
+        long untilNanos = executor.nanoTime() + patience.toNanos();
+        return changeAt(expectedVoters, voters, learners, view.commitIndex(), untilNanos);
+    }
+
+    /** New voters count at once, so writes would stop until a majority of them has caught up. */
+    private CompletableFuture<LogPosition> changeAt(
+            Set<UUID> expectedVoters,
+            List<Peer> voters,
+            List<Peer> learners,
+            long index,
+            long untilNanos) {
         RaftConfiguration current = division.getRaftConf();
         Members actual = ReplicaView.members(current);
         if (actual.changing() || current.getLogEntryIndex() > view.commitIndex()) {
@@ -80,6 +95,21 @@ final class MemberChanges {
             return refused(Reason.NOT_ALLOWED, actual, "a leader hands over before it goes");
         }
         Step step = next(current, voters, learners);
+        Set<UUID> reached = peerIds(step.voters);
+        if (!reached.equals(actual.voters()) && !majorityHas(reached, index)) {
+            return executor.nanoTime() - untilNanos >= 0
+                    ? refused(Reason.NO_PROGRESS, actual, "too many of the new voters are behind")
+                    : LeaderOrders.pause(executor)
+                            .thenComposeAsync(
+                                    over ->
+                                            changeAt(
+                                                    expectedVoters,
+                                                    voters,
+                                                    learners,
+                                                    index,
+                                                    untilNanos),
+                                    executor);
+        }
         CompletableFuture<RaftClientReply> replied;
         try {
             SetConfigurationRequest request = request(current, step);
@@ -90,7 +120,6 @@ final class MemberChanges {
         } catch (IOException | RuntimeException e) {
             replied = CompletableFuture.failedFuture(e);
         }
-        Set<UUID> reached = peerIds(step.voters);
         return replied.handle(RatisCalls::failure)
                 .thenComposeAsync(
                         failure ->
@@ -98,6 +127,11 @@ final class MemberChanges {
                                         ? change(reached, voters, learners)
                                         : CompletableFuture.failedFuture(refusal(failure)),
                         executor);
+    }
+
+    private boolean majorityHas(Set<UUID> voters, long index) {
+        return 2 * voters.stream().filter(voter -> !view.lacks(voter, index)).count()
+                > voters.size();
     }
 
     /**

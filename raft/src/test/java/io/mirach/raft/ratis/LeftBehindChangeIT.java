@@ -3,10 +3,12 @@ package io.mirach.raft.ratis;
 import static io.mirach.raft.ratis.TestCluster.command;
 import static io.mirach.raft.ratis.TestCluster.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
+import io.mirach.raft.MembersRefusedException;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
@@ -33,7 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader is lost while members change. */
+/** A leader is lost, or followers lag, while members change. */
 class LeftBehindChangeIT {
     @TempDir Path directory;
 
@@ -235,6 +237,28 @@ class LeftBehindChangeIT {
         assertThat(first.getOldPeersList())
                 .extracting(peer -> UUID.fromString(peer.getId().toStringUtf8()))
                 .containsExactlyInAnyOrder(leader.id, stays.id, goes.id);
+        awaitNewMembers();
+    }
+
+    /** Three of four would have to acknowledge each write. */
+    @Test
+    void learnerGetsNoVoteWhileItAndAVoterAreBehind() {
+        List<Node> before = List.of(leader, stays, goes);
+        List<Node> after = List.of(leader, stays, learner);
+        List.of(stays, learner).forEach(Node::stop);
+        get(leader.log(group).propose(command("missed")));
+        assertThatThrownBy(() -> change(before, after, List.of()))
+                .isInstanceOfSatisfying(
+                        MembersRefusedException.class,
+                        e ->
+                                assertThat(e.reason())
+                                        .isEqualTo(MembersRefusedException.Reason.NO_PROGRESS));
+        get(leader.log(group).propose(command("goes on")));
+
+        learner.start();
+        await().atMost(TestCluster.PATIENCE)
+                .until(() -> learner.machine(group).commands().contains("goes on"));
+        change(before, after, List.of());
         awaitNewMembers();
     }
 
