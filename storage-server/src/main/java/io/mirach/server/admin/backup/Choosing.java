@@ -55,6 +55,9 @@ public final class Choosing {
             return in(byId.get(), atMs, number);
         }
         long untilMs = atMs.orElse(Long.MAX_VALUE);
+        if (number.isEmpty()) {
+            requireNoFirstForgotten(source, untilMs);
+        }
         List<Candidate> all = candidates(source);
         List<Candidate> chains =
                 Candidate.choose(
@@ -80,15 +83,49 @@ public final class Choosing {
         }
         Chosen found = in(chain, atMs, number);
         if (number.isEmpty() && isForgotten(found.backup().id())) {
-            throw new MirachException(
-                            ErrorCode.CONFLICT,
-                            "the store has a backup %s of '%s' that this cluster does not remember: the cluster was reverted or cloned"
-                                    .formatted(found.backup().id().number(), source))
-                    .withRemedy(
-                            "choose with --number, or restore the newest with the chain's id: "
-                                    + chain.id());
+            throw forgotten(source, found.backup().id());
         }
         return found.with(source, warnings);
+    }
+
+    /** A chain without logged backups is no candidate, so an earlier one would take its place. */
+    private void requireNoFirstForgotten(String name, long untilMs) {
+        for (Chain chain : own) {
+            if (chain.phase() != Chain.Phase.SCHEDULED
+                    || !chain.name().equals(name)
+                    || !chain.kept().isEmpty()) {
+                continue;
+            }
+            for (BackupView each : listed(chain)) {
+                BackupId id = new BackupId(chain.id(), each.number());
+                if (each.takenAtMs() <= untilMs && (isForgotten(id) || isFrozen(chain))) {
+                    throw forgotten(name, id);
+                }
+            }
+        }
+    }
+
+    /** A new chain that cannot be opened must not block restores from earlier ones. */
+    private List<BackupView> listed(Chain chain) {
+        try {
+            return List.of(
+                    desk.ask(
+                            new BackupJob.ListBackups(desk.backups().store(store), chain.id()),
+                            BackupView[].class));
+        } catch (MirachException e) {
+            return switch (e.code()) {
+                case NO_SUCH_BACKUP, BACKUP_DAMAGED, KEY_UNAVAILABLE, NO_SUCH_KEY -> List.of();
+                default -> throw told(e);
+            };
+        }
+    }
+
+    private static MirachException forgotten(String name, BackupId backup) {
+        return new MirachException(
+                        ErrorCode.CONFLICT,
+                        "the store has a backup %s of '%s' that this cluster does not remember: the cluster was reverted or cloned"
+                                .formatted(backup.number(), name))
+                .withRemedy("give the chain's id in place of the volume's name: " + backup.chain());
     }
 
     /** The newest backup that another cluster has made. */
@@ -223,7 +260,8 @@ public final class Choosing {
             return ask(chain, atMs, number);
         }
         if (number.isPresent()) {
-            number.filter(wanted -> wanted <= chain.lastNumber()).ifPresent(chain::backup);
+            number.filter(wanted -> wanted <= desk.backups().newestOwn(chain))
+                    .ifPresent(chain::backup);
             return ask(chain, atMs, number);
         }
         Optional<Long> logged =
@@ -234,9 +272,7 @@ public final class Choosing {
         try {
             Chosen found = ask(chain, atMs, Optional.empty());
             BackupId id = found.backup().id();
-            // A worker may have noticed a reversion meanwhile.
-            boolean frozen = desk.backups().chain(chain.id()).phase() == Chain.Phase.FROZEN;
-            if (logged.equals(Optional.of(id.number())) || frozen || isForgotten(id)) {
+            if (logged.equals(Optional.of(id.number())) || isFrozen(chain) || isForgotten(id)) {
                 return found;
             }
         } catch (MirachException e) {
@@ -258,6 +294,11 @@ public final class Choosing {
     /** Backups that a reverted cluster forgot are later than all that it remembers. */
     private boolean knowsAllUntil(Chain chain, long atMs) {
         return chain.kept().stream().anyMatch(kept -> kept.takenAtMs() > atMs);
+    }
+
+    /** A worker may have noticed a reversion since the request began. */
+    private boolean isFrozen(Chain chain) {
+        return desk.backups().chain(chain.id()).phase() == Chain.Phase.FROZEN;
     }
 
     private boolean isForgotten(BackupId backup) {
@@ -304,8 +345,12 @@ public final class Choosing {
                                     meant),
                             JsonNode.class));
         } catch (MirachException e) {
-            throw tenant ? Problems.thrown(desk.reports().told(Problems.of(e))) : e;
+            throw told(e);
         }
+    }
+
+    private MirachException told(MirachException e) {
+        return tenant ? Problems.thrown(desk.reports().told(Problems.of(e))) : e;
     }
 
     /** Without the set's members in other projects, for a tenant. */

@@ -96,6 +96,7 @@ public final class FailoverStories {
             world.pause(World.SECOND);
         }
         Recoveries.aForgottenBackupIsVerifiedDaily(world, folder.resolve("frozen"));
+        Recoveries.aRestoreDoesNotPassOverAForgottenFirstBackup(world, folder.resolve("first"));
         Recoveries.aRestoreDoesNotPassOverAForgottenBackup(world, folder.resolve("reverted"));
     }
 

@@ -13,6 +13,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.simulation.world.World;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -154,8 +155,28 @@ final class Recoveries {
         Disk disk = firstBackedUp(stage, volumes);
         Site site = disk.site;
         Site.Saved earlier = site.save();
-        BackupId forgotten = volumes.backUp(disk).orElseThrow().id;
+        Taken forgotten = volumes.backUp(disk).orElseThrow();
         site.revertTo(earlier);
+        requireNoticed(stage, forgotten);
+    }
+
+    /** The log knows no backup of the newest chain, but some of an earlier one. */
+    static void aRestoreDoesNotPassOverAForgottenFirstBackup(World world, Path folder) {
+        Stage stage = new Stage(world, folder, new HashMap<>());
+        Volumes volumes = new Volumes(stage);
+        Disk disk = firstBackedUp(stage, volumes);
+        Site site = disk.site;
+        volumes.write(disk);
+        volumes.schedule(disk, true);
+        Site.Saved earlier = site.save();
+        Taken forgotten = volumes.backUp(disk).orElseThrow();
+        site.revertTo(earlier);
+        requireNoticed(stage, forgotten);
+    }
+
+    /** Restores before a worker has reported the backup. */
+    private static void requireNoticed(Stage stage, Taken forgotten) {
+        Site site = forgotten.disk.site;
         CompletableFuture<JobReport> held = new CompletableFuture<>();
         for (WorkerHost host : stage.hostsOf(site)) {
             host.pausesAt =
@@ -163,21 +184,35 @@ final class Recoveries {
                             report.step().orElse(null) instanceof JobStep.Unexpected
                                     && held.complete(report);
         }
-        site.chains().backUp(forgotten.chain());
+        site.chains().backUp(forgotten.id.chain());
         stage.await(site, held::isDone);
 
-        BackupRestoreRequest byName =
-                new BackupRestoreRequest(
-                        Stage.STORE,
-                        disk.name(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of("copy"),
-                        Optional.empty());
-        assertThatThrownBy(() -> site.restores().restore(byName))
-                .hasMessageContaining("that this cluster does not remember");
+        assertThatThrownBy(() -> restore(site, forgotten.disk.name(), Optional.empty()))
+                .hasMessageContaining("that this cluster does not remember")
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> assertThat(e.remedy()).contains(forgotten.id.chain().toString()));
+        assertThat(
+                        restore(
+                                site,
+                                forgotten.id.chain().toString(),
+                                Optional.of(forgotten.id.number())))
+                .isEqualTo(forgotten.id);
         stage.hosts.forEach(WorkerHost::stop);
-        world.pause(World.SECOND);
+        stage.world.pause(World.SECOND);
+    }
+
+    private static BackupId restore(Site site, String source, Optional<Long> number) {
+        return site.restores()
+                .restore(
+                        new BackupRestoreRequest(
+                                Stage.STORE,
+                                source,
+                                Optional.empty(),
+                                number,
+                                Optional.of("copy"),
+                                Optional.empty()))
+                .backup();
     }
 
     /** No seed lasts a day. */
