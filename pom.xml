@@ -37,6 +37,7 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <netty.version>4.2.21.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <angus-mail.version>2.0.5</angus-mail.version>
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>5.13.4</junit.version>
@@ -287,6 +288,11 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.angus</groupId>
+        <artifactId>angus-mail</artifactId>
+        <version>${angus-mail.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

@@ -50,6 +50,7 @@ public enum ExitCode {
                     NO_SUCH_ACCESS,
                     NO_SUCH_DISK,
                     NO_SUCH_POOL,
+                    NO_SUCH_ALERT_TARGET,
                     NO_SUCH_BACKUP,
                     NO_SUCH_KEY,
                     NO_SUCH_PLACEMENT_GROUP ->
@@ -94,6 +95,7 @@ public enum ExitCode {
                     DAMAGED_BLOCK,
                     BLOCK_LOST,
                     STORE_FAILED,
+                    ALERT_FAILED,
                     KEY_UNAVAILABLE,
                     BACKUP_DAMAGED,
                     UNSUPPORTED_VERSION,

@@ -228,6 +228,17 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule metadataEvent = partKnowsOnly("io.mirach.server.metadata", "event");
 
+    @ArchTest
+    static final ArchRule metadataAlert = partKnowsOnly("io.mirach.server.metadata", "alert");
+
+    @ArchTest
+    static final ArchRule mailLibraryOnlySendsAlerts =
+            noClasses()
+                    .that(not(resideInAPackage("io.mirach.server.alert")))
+                    .should()
+                    .dependOnClassesThat(
+                            resideInAnyPackage("jakarta.mail..", "org.eclipse.angus.."));
+
     @ArchTest static final ArchRule metrics = knowsOnly("metrics");
 
     @ArchTest static final ArchRule load = knowsOnly("load", "model");

@@ -50,6 +50,7 @@ public record ErrorView(String code, String detail, String remedy) {
                     NO_SUCH_ACCESS,
                     NO_SUCH_DISK,
                     NO_SUCH_POOL,
+                    NO_SUCH_ALERT_TARGET,
                     NO_SUCH_BACKUP,
                     NO_SUCH_KEY,
                     NOT_ATTACHED ->
@@ -57,6 +58,7 @@ public record ErrorView(String code, String detail, String remedy) {
             case VOLUME_EXISTS,
                     NO_BACKUP_WORKER,
                     STORE_FAILED,
+                    ALERT_FAILED,
                     KEY_UNAVAILABLE,
                     BACKUP_DAMAGED,
                     SNAPSHOT_EXISTS,

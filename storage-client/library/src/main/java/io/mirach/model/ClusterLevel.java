@@ -55,6 +55,9 @@ public record ClusterLevel(int inForce, int required) {
      */
     public static final int KEPT_RETENTION = 6;
 
+    /** From this level on a cluster can have alert targets. */
+    public static final int ALERTS = 6;
+
     /** From this level on a cluster can have pools, and gain placement groups. */
     public static final int POOLS = 4;
 

@@ -107,7 +107,11 @@ public enum ErrorCode {
     /** The holder of a wrapping key is out of reach, or refuses. */
     KEY_UNAVAILABLE(104, Handling.FAIL),
     NO_BACKUP_WORKER(105, Handling.FAIL),
-    NO_SUCH_POOL(106, Handling.FAIL);
+    NO_SUCH_POOL(106, Handling.FAIL),
+
+    NO_SUCH_ALERT_TARGET(120, Handling.FAIL),
+    /** A node could not send its test message to an alert target. */
+    ALERT_FAILED(121, Handling.FAIL);
 
     /** What the one who asked does next. */
     public enum Handling {

@@ -18,6 +18,7 @@ public final class ClusterCommandProvider implements CommandProvider {
                 new CanLoseCommand(),
                 new AdviseCommand(),
                 new EventsCommand(),
+                new AlertCommands(),
                 new PgCommands(),
                 new GatewayCommands());
     }

@@ -44,6 +44,7 @@ final class ApiRoutes {
         DiskRoutes.add(routes.about("Disks"));
         PoolRoutes.add(routes.about("Pools"));
         WatchRoutes.add(routes.about("Watching"));
+        AlertRoutes.add(routes.about("Alerts"));
         AccessRoutes.add(routes.about("Access"));
         SessionRoutes.add(routes.about("Access"));
         new DryRuns(routes.rows).addTo(routes);

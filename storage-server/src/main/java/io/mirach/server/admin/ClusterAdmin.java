@@ -11,6 +11,7 @@ import io.mirach.server.admin.access.AuditAdmin;
 import io.mirach.server.admin.access.ClosingAdmin;
 import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.access.ProjectAdmin;
+import io.mirach.server.admin.alert.AlertAdmin;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.backup.ChainAdmin;
 import io.mirach.server.admin.backup.FollowerAdmin;
@@ -212,6 +213,10 @@ public final class ClusterAdmin {
 
     PoolAdmin poolAdmin() {
         return new PoolAdmin(leader, parts.observations(), parts.outlook());
+    }
+
+    AlertAdmin alertAdmin() {
+        return new AlertAdmin(leader, parts.observations());
     }
 
     GatewayAdmin gatewayAdmin() {

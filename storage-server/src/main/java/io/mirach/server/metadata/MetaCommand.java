@@ -114,6 +114,12 @@ import io.mirach.model.ClusterImage;
             name = "delete-snapshot-deferred"),
     @JsonSubTypes.Type(value = CreateOnce.class, name = "create-once"),
     @JsonSubTypes.Type(value = RecordEvents.class, name = "record-events"),
+    @JsonSubTypes.Type(value = AlertCommand.Add.class, name = "add-alert"),
+    @JsonSubTypes.Type(value = AlertCommand.Remove.class, name = "remove-alert"),
+    @JsonSubTypes.Type(value = AlertCommand.Test.class, name = "test-alert"),
+    @JsonSubTypes.Type(value = AlertCommand.Tested.class, name = "alert-tested"),
+    @JsonSubTypes.Type(value = AlertCommand.Begun.class, name = "alert-begun"),
+    @JsonSubTypes.Type(value = AlertCommand.Attempted.class, name = "alert-attempted"),
     @JsonSubTypes.Type(value = AllOf.class, name = "all-of"),
     @JsonSubTypes.Type(value = UnlessRecovered.class, name = "unless-recovered"),
     @JsonSubTypes.Type(value = Guarded.class, name = "guarded"),
@@ -159,6 +165,7 @@ public sealed interface MetaCommand
                 AuditCommand,
                 CheckedOrder,
                 RecordEvents,
+                AlertCommand,
                 CreateOnce {
     /**
      * What this makes of a state. Pure; a refusal leaves the state as it is.

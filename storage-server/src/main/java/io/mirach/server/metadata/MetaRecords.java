@@ -27,6 +27,7 @@ import io.mirach.protocol.Json;
 import io.mirach.protocol.cluster.ClusterDelta;
 import io.mirach.protocol.cluster.VolumeDelta;
 import io.mirach.raft.NewerFormatException;
+import io.mirach.server.metadata.alert.AlertState;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
 import io.mirach.server.store.MetaStore;
@@ -59,6 +60,7 @@ import org.pcollections.TreePMap;
  * snapshot/VOLUME-ID/ID from level 2 on; below it, they are a part of their volume
  * recovery  finding/VOLUME-ID  after a recovery of the meta group
  * event/NUMBER  event-state/KEY  host-secrets/SUBSYSTEM  from level 5 on
+ * alert/NAME           from level 6 on
  * </pre>
  *
  * Values are JSON. {@link SecurityRecords} and {@link BackupRecords} have further ones.
@@ -74,6 +76,7 @@ final class MetaRecords {
     private static final String EVENT = "event";
     private static final String EVENT_STATE = "event-state";
     private static final String HOST_SECRETS = "host-secrets";
+    private static final String ALERT = "alert";
 
     /** The record under {@code state}. */
     private record Head(
@@ -145,6 +148,7 @@ final class MetaRecords {
         new Changes(puts, deletes)
                 .between(EVENT_STATE, from.events().states(), to.events().states());
         new Changes(puts, deletes).between(HOST_SECRETS, from.hostSecrets(), to.hostSecrets());
+        new Changes(puts, deletes).between(ALERT, from.alerts(), to.alerts());
         SecurityRecords.between(from, to, new Changes(puts, deletes));
         BackupRecords.between(from.backups(), to.backups(), new Changes(puts, deletes));
         if (to.image().isPresent()) {
@@ -298,6 +302,7 @@ final class MetaRecords {
         private final Map<Long, ClusterEvent> events = new HashMap<>();
         private final Map<String, EventLog.State> eventStates = new HashMap<>();
         private final Map<UUID, HostSecrets> hostSecrets = new HashMap<>();
+        private final Map<String, AlertState> alerts = new HashMap<>();
         private final SecurityRecords security = new SecurityRecords();
         private Backups backups = Backups.NONE;
 
@@ -324,6 +329,7 @@ final class MetaRecords {
                                 read(value, EventLog.State.class));
                 case HOST_SECRETS ->
                         hostSecrets.put(UUID.fromString(parts[1]), read(value, HostSecrets.class));
+                case ALERT -> alerts.put(parts[1], read(value, AlertState.class));
                 case "node" -> {
                     StorageNode node = read(value, StorageNode.class);
                     nodes.put(node.name(), node);
@@ -411,7 +417,8 @@ final class MetaRecords {
                             .map(value -> read(value, MetaRecovery.class).with(findings)),
                     backups,
                     new EventLog(TreePMap.from(events), TreePMap.from(eventStates)),
-                    TreePMap.from(hostSecrets));
+                    TreePMap.from(hostSecrets),
+                    TreePMap.from(alerts));
         }
     }
 

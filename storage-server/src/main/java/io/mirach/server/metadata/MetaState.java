@@ -5,6 +5,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.HostSecrets;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Role;
+import io.mirach.server.metadata.alert.AlertState;
 import io.mirach.server.metadata.audit.AuditEvents;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Backups;
@@ -30,6 +31,7 @@ import org.pcollections.TreePMap;
  * @param security empty while the cluster is open to everybody
  * @param recovery empty unless the meta group was recovered
  * @param hostSecrets by the subsystem of their host order; beside the map, which clients receive
+ * @param alerts by the name of their target, in that order; they hold secrets, too
  */
 public record MetaState(
         Optional<ClusterImage> image,
@@ -41,7 +43,8 @@ public record MetaState(
         Optional<MetaRecovery> recovery,
         Backups backups,
         EventLog events,
-        PMap<UUID, HostSecrets> hostSecrets) {
+        PMap<UUID, HostSecrets> hostSecrets,
+        PMap<String, AlertState> alerts) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -79,6 +82,7 @@ public record MetaState(
                     Optional.empty(),
                     Backups.NONE,
                     EventLog.EMPTY,
+                    TreePMap.empty(),
                     TreePMap.empty());
 
     public MetaState {
@@ -98,7 +102,8 @@ public record MetaState(
                 Optional.of(next),
                 backups,
                 events,
-                hostSecrets);
+                hostSecrets,
+                alerts);
     }
 
     MetaState with(Backups next) {
@@ -112,7 +117,8 @@ public record MetaState(
                 recovery,
                 next,
                 events,
-                hostSecrets);
+                hostSecrets,
+                alerts);
     }
 
     MetaState with(Security next) {
@@ -126,7 +132,8 @@ public record MetaState(
                 recovery,
                 backups,
                 events,
-                hostSecrets);
+                hostSecrets,
+                alerts);
     }
 
     MetaState with(AuditLog next) {
@@ -140,7 +147,8 @@ public record MetaState(
                 recovery,
                 backups,
                 events,
-                hostSecrets);
+                hostSecrets,
+                alerts);
     }
 
     MetaState with(EventLog next) {
@@ -154,12 +162,29 @@ public record MetaState(
                 recovery,
                 backups,
                 next,
-                hostSecrets);
+                hostSecrets,
+                alerts);
     }
 
     MetaState withHostSecrets(PMap<UUID, HostSecrets> next) {
         return new MetaState(
-                image, counters, level, receipts, security, audit, recovery, backups, events, next);
+                image, counters, level, receipts, security, audit, recovery, backups, events, next,
+                alerts);
+    }
+
+    MetaState withAlerts(PMap<String, AlertState> next) {
+        return new MetaState(
+                image,
+                counters,
+                level,
+                receipts,
+                security,
+                audit,
+                recovery,
+                backups,
+                events,
+                hostSecrets,
+                next);
     }
 
     MetaState audited(List<AuditEvent> events, int kept) {
@@ -182,7 +207,8 @@ public record MetaState(
                 recovery,
                 backups,
                 events,
-                hostSecrets);
+                hostSecrets,
+                alerts);
     }
 
     MetaState with(ClusterLevel next) {
@@ -196,7 +222,8 @@ public record MetaState(
                 recovery,
                 backups,
                 events,
-                hostSecrets);
+                hostSecrets,
+                alerts);
     }
 
     MetaState with(Map<String, Receipt> next) {
@@ -210,7 +237,8 @@ public record MetaState(
                 recovery,
                 backups,
                 events,
-                hostSecrets);
+                hostSecrets,
+                alerts);
     }
 
     MetaState withoutReceipt(Receipt.Kind kind, long id) {

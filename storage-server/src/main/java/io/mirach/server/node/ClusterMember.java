@@ -17,6 +17,7 @@ import io.mirach.server.admin.AdminServer;
 import io.mirach.server.admin.ClusterAdmin;
 import io.mirach.server.admin.health.RollCall;
 import io.mirach.server.admin.http.LeaderForwarding;
+import io.mirach.server.alert.AlertFeeds;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.map.MapFollowing;
@@ -85,6 +86,7 @@ public final class ClusterMember implements AutoCloseable {
     private final ClusterAdmin admin;
     private final LeaderForwarding forwarding;
     private final RollCall rollCall;
+    private final AlertFeeds alerts;
 
     /**
      * @param opened what has to be closed, the newest first; filled even if this fails
@@ -164,7 +166,18 @@ public final class ClusterMember implements AutoCloseable {
                         heartbeats::unansweredMs,
                         links.connections()::request,
                         () -> TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime()));
-        heartbeats.onAnswer(reply -> rollCall.heardByLeader(reply.lastSeenMs()));
+        this.alerts =
+                new AlertFeeds(
+                        new AlertingMember(config.name(), links, meta, heartbeats, admin, rollCall),
+                        environment.courier(),
+                        security.keyring().folder(),
+                        threads.keys);
+        opened.push(alerts::close);
+        heartbeats.onAnswer(
+                reply -> {
+                    rollCall.heardByLeader(reply.lastSeenMs());
+                    alerts.leaderAnswered();
+                });
         this.forwarding =
                 new LeaderForwarding(
                         config.name(),
@@ -223,6 +236,7 @@ public final class ClusterMember implements AutoCloseable {
         probation.start();
         heartbeats.start(threads.node);
         securityServices.start(threads.keys);
+        alerts.start();
         recovery.start(heartbeats::isUnanswered);
         metaServices.reconciler().start();
         Pulse.start(

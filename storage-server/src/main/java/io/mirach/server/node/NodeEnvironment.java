@@ -9,6 +9,8 @@ import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.ratis.RatisHost;
+import io.mirach.server.alert.Courier;
+import io.mirach.server.alert.NetworkCourier;
 import io.mirach.server.transport.NativeServer;
 import io.mirach.server.transport.NativeServerConfig;
 import io.mirach.server.transport.RequestHandler;
@@ -40,6 +42,10 @@ class NodeEnvironment {
 
     RaftHost.Factory raft() {
         return RatisHost::start;
+    }
+
+    Courier courier() {
+        return new NetworkCourier();
     }
 
     EventLoops startLoops(LoopConfig config) {

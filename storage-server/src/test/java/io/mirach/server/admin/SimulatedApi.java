@@ -3,6 +3,7 @@ package io.mirach.server.admin;
 import io.mirach.model.trust.Caller;
 import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.access.ProjectAdmin;
+import io.mirach.server.admin.alert.AlertAdmin;
 import io.mirach.server.admin.gateway.AccessAdmin;
 import io.mirach.server.admin.gateway.GatewayAdmin;
 import io.mirach.server.admin.gateway.HostAdmin;
@@ -75,6 +76,10 @@ public final class SimulatedApi {
 
     public PoolAdmin pools() {
         return admin.poolAdmin();
+    }
+
+    public AlertAdmin alerts() {
+        return admin.alertAdmin();
     }
 
     public ScrubAdmin scrubs() {

@@ -163,7 +163,8 @@ class MissedDeletionsTest {
                         Optional.of(new MetaRecovery("node", 1, false, Optional.empty(), Map.of())),
                         state.backups(),
                         state.events(),
-                        MetaState.EMPTY.hostSecrets());
+                        MetaState.EMPTY.hostSecrets(),
+                        MetaState.EMPTY.alerts());
         tend();
         assertThat(orders).isEmpty();
     }

@@ -15,6 +15,7 @@ import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
+import io.mirach.model.alert.AlertTarget;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.Json;
@@ -159,6 +160,9 @@ final class RandomCommands {
                                     NUMBERS[random.nextInt(NUMBERS.length)]));
         } else if (type == HostSecrets.class && random.nextInt(8) > 0) {
             return Json.mapper().valueToTree(HostSecrets.parse(SECRET_OF_ZEROES, Optional.empty()));
+        } else if (type == AlertTarget.class && random.nextInt(8) > 0) {
+            return Json.mapper()
+                    .valueToTree(AlertCommandTest.webhook(TEXTS[random.nextInt(2)], ""));
         } else if (type == Pool.class && random.nextInt(8) > 0) {
             return Json.mapper()
                     .valueToTree(MetaFixtures.pool(TEXTS[random.nextInt(2)], Optional.empty()));

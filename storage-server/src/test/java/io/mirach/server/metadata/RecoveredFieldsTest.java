@@ -81,6 +81,7 @@ class RecoveredFieldsTest {
         given.put("HostOrder.host", "nqn.2026-01.org.example:host");
         given.put("HostSecrets.host", ChapSecret.random());
         given.put("HostSecrets.controller", Optional.of(ChapSecret.random()));
+        given.put("AlertState.target", AlertCommandTest.webhook(NAME, ""));
         given.put("Audience.owner", Optional.of("qemu"));
         given.put("Pool.replicas", 5);
         given.put("Gateway.nvmeUris", List.of("nvme://127.0.0.1:4420"));

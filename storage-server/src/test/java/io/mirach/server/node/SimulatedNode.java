@@ -14,6 +14,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.raft.RaftHost;
 import io.mirach.server.admin.SimulatedApi;
+import io.mirach.server.alert.Courier;
 import io.mirach.server.chunk.service.ChunkServiceConfig;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.NodeCommand;
@@ -62,6 +63,7 @@ public final class SimulatedNode {
     private final World world;
     private final Network network;
     private final FakeRaft raft;
+    private final Courier courier;
     private final NodeConfig config;
     private final Optional<Path> stateDir;
     private final Map<UUID, Path> disks = new LinkedHashMap<>();
@@ -76,6 +78,7 @@ public final class SimulatedNode {
             World world,
             Network network,
             FakeRaft raft,
+            Courier courier,
             int number,
             Map<Path, SimulatedDisk> devices,
             Optional<Path> stateDir) {
@@ -85,6 +88,7 @@ public final class SimulatedNode {
         this.world = world;
         this.network = network;
         this.raft = raft;
+        this.courier = courier;
         // No socket is ever opened for these addresses.
         String host = "127.0.0." + number;
         this.config =
@@ -269,6 +273,11 @@ public final class SimulatedNode {
         RaftHost.Factory raft() {
             return (host, machines, leases, failures, backfills) ->
                     raft.start(host, diskOf(host.peerId()), machines, leases, failures, backfills);
+        }
+
+        @Override
+        Courier courier() {
+            return courier;
         }
 
         @Override

@@ -163,7 +163,8 @@ public final class MapCosts {
                 Optional.empty(),
                 Backups.NONE,
                 EventLog.EMPTY,
-                MetaState.EMPTY.hostSecrets());
+                MetaState.EMPTY.hostSecrets(),
+                MetaState.EMPTY.alerts());
     }
 
     private void measure() throws Exception {

@@ -141,6 +141,7 @@ public final class ScheduledWeeks {
                 Optional.empty(),
                 Backups.NONE,
                 EventLog.EMPTY,
-                MetaState.EMPTY.hostSecrets());
+                MetaState.EMPTY.hostSecrets(),
+                MetaState.EMPTY.alerts());
     }
 }

@@ -25,6 +25,7 @@ import io.mirach.server.admin.ApiDescription;
 import io.mirach.server.admin.BackupExamples;
 import io.mirach.server.admin.http.InnerRequest;
 import io.mirach.server.admin.http.Route;
+import io.mirach.server.alert.WebhookServer;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Pem;
 import java.io.IOException;
@@ -114,6 +115,9 @@ class DryRunIT {
             DELETE /v1/restores/999
             DELETE /v1/standbys/999
             DELETE /v1/backup-stores/none
+            POST /v1/alert-targets {"target": {"name": "chat", "webhookUrl": "HOOK"}}
+            POST /v1/alert-targets/chat/test
+            DELETE /v1/alert-targets/chat
             """;
 
     private final Set<Route> tried = new HashSet<>();
@@ -152,7 +156,8 @@ class DryRunIT {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(true));
-        try (var session = new BackupExamples(cluster.nodes, folder, cluster.gateway(worker))) {
+        try (var session = new BackupExamples(cluster.nodes, folder, cluster.gateway(worker));
+                var hook = new WebhookServer()) {
             accepts(session.filled("POST /v1/backup-stores {'name':'a','address':'/mnt/backups'}"));
             accepts(session.filled("POST /v1/nodes/node-2/disks {'path':'/mnt/backups'}"));
             assertThat(Path.of(session.filled("/mnt/backups"))).isEmptyDirectory();
@@ -174,7 +179,8 @@ class DryRunIT {
             ClosedCluster.done(
                     cluster.client("host", cluster.gateway("host")).registerGateway(host));
             UUID disk = new DiskClient(cluster.admin()).of("node-1").get(0).id().orElseThrow();
-            follow(session, MORE.replace("DISK", disk.toString()));
+            follow(session, MORE.replace("DISK", disk.toString()).replace("HOOK", hook.url("/")));
+            assertThat(hook.requests).as("only the real test sends").hasSize(3);
         }
 
         assertThat(CHANGING)

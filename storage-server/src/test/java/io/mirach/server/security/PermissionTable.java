@@ -11,6 +11,7 @@ import io.mirach.admin.Routes;
 import io.mirach.admin.access.ClientRequest;
 import io.mirach.admin.access.ClientView;
 import io.mirach.admin.access.GrantRequest;
+import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.client.transport.EventLoops;
@@ -150,7 +151,8 @@ final class PermissionTable {
                         callers.put(name, new AdminClient(List.of(node), credentials)));
         callers.put(SOCKET, AdminClient.ofSocket(cluster.socket(0)));
         List<String> paths = new ArrayList<>(List.of("/healthz", "/metrics"));
-        for (Class<?> table : List.of(Routes.class, BackupPaths.class, PoolClient.class)) {
+        for (Class<?> table :
+                List.of(Routes.class, BackupPaths.class, PoolClient.class, AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));
             }

@@ -37,6 +37,7 @@ final class Commands {
                     revoke-access set-project-limits enrol-gateway add-gateway remove-gateway
                     evict-gateway order-host withdraw-host record-events unless-recovered
                     order-host-with-secrets take-over reserve
+                    add-alert remove-alert test-alert alert-tested alert-begun alert-attempted
                     """);
 
     /** They need HTTP, keys, a gateway process, a backup store or an older level. */

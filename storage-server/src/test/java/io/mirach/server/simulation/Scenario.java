@@ -97,6 +97,9 @@ final class Scenario {
                     owner.deleteAll();
                     return cluster.map().volumes().isEmpty();
                 });
+        if (cluster.hasTenants && world.chance(0.5)) {
+            new Alerting(cluster, this::awaitRest).run(operator);
+        }
         cluster.nodes.forEach(SimulatedNode::crash);
     }
 

@@ -53,6 +53,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
     final boolean hasTenants;
     final List<SimulatedNode> nodes = new ArrayList<>();
     final Disks disks;
+    final Mailbox mailbox;
     private final Tally tally;
     private int names;
     private String folderName = "";
@@ -63,6 +64,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
         this.world = world;
         this.tally = tally;
         this.disks = new Disks(this);
+        this.mailbox = new Mailbox(world);
         this.network = new Network(world);
         this.raft = new FakeRaft(world, network, this);
         this.model = new Model(world, raft, tally);
@@ -136,6 +138,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
                             world,
                             network,
                             raft,
+                            mailbox,
                             number,
                             disks.add(dirs.subList(0, number <= 2 ? 2 : 1)),
                             Optional.of(folder.resolve("n" + number)).filter(any -> hasTenants)));

@@ -14,6 +14,7 @@ import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.admin.alert.AlertReports;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.ClusterReports;
@@ -230,6 +231,7 @@ public final class StatusAdmin {
                                                         .all()))
                         .withReasons(ClockHealth.of(clock.time(), clock.differing()))
                         .withReasons(new RecoveredCluster(leader, observations).reasons())
+                        .withReasons(new AlertReports(leader.state()).reasons())
                         .with(upgrade.view())
                         .with(access);
         return backupsIfKnown()

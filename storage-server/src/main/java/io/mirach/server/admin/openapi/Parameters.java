@@ -58,6 +58,7 @@ final class Parameters {
             case "trash" -> path(name, String.class, "The name that the volume had.");
             case "projects" -> path(name, String.class, "The project's name.");
             case "pools" -> path(name, String.class, "The pool's name.");
+            case "targets" -> path(name, String.class, "The alert target's name.");
             case "gateways" -> path(name, String.class, "The gateway's name.");
             case "hosts" -> path(name, String.class, "The host's NQN.");
             case "nodes" -> path(name, String.class, "The node's name.");

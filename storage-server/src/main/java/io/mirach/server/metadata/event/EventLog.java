@@ -52,6 +52,11 @@ public record EventLog(TreePMap<Long, ClusterEvent> events, TreePMap<String, Sta
      */
     public record Change(String key, String value, String label, Optional<Notice> notice) {}
 
+    /** The number of the newest event; 0 if there is none. */
+    public long newest() {
+        return events.isEmpty() ? 0 : events.lastKey();
+    }
+
     /** Empty if the key is unknown. */
     public String valueOf(String key) {
         State state = states.get(key);
@@ -91,7 +96,7 @@ public record EventLog(TreePMap<Long, ClusterEvent> events, TreePMap<String, Sta
             firstTimeMs = Math.min(nowMs, repeated.firstTimeMs());
             count += repeated.count();
         }
-        long number = events.isEmpty() ? 1 : events.lastKey() + 1;
+        long number = newest() + 1;
         next =
                 next.plus(
                         number,

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.Routes;
+import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.model.VolumeId;
@@ -39,6 +40,7 @@ class OpenApiTest {
     private static final JsonNode DOCUMENT = OpenApi.of(TABLE);
 
     private static final String KEY = "file-" + "0".repeat(32);
+    private static final String HOOK = "{\"name\":\"a\",\"webhookUrl\":\"https://a.test\"}";
     // Records that need one of their optional fields, with a body for each choice.
     private static final Map<String, List<String>> CHOICES =
             Map.of(
@@ -50,13 +52,21 @@ class OpenApiTest {
                             "{\"name\":\"" + KEY + "\",\"volume\":\"a\"}"),
                     "ErasureRequest",
                     List.of("{\"project\":\"a\"}", "{\"volume\":\"a\"}"),
+                    "AddAlertRequest",
+                    List.of("{\"target\":" + HOOK + "}"),
+                    "AlertTarget",
+                    List.of(HOOK),
+                    "MailSettings",
+                    List.of(
+                            "{\"host\":\"a\",\"port\":25,\"tls\":\"STARTTLS\",\"from\":\"a@b\",\"to\":[\"a@b\"]}"),
                     "SessionRequest",
                     List.of("{\"token\":\"a\"}", "{\"code\":\"a\"}"));
 
     @Test
     void itHasThePathsThatClientsKnow() throws IllegalAccessException {
         List<String> paths = new ArrayList<>(List.of("/healthz", "/metrics"));
-        for (Class<?> table : List.of(Routes.class, BackupPaths.class, PoolClient.class)) {
+        for (Class<?> table :
+                List.of(Routes.class, BackupPaths.class, PoolClient.class, AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));
             }
