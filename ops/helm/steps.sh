@@ -82,6 +82,7 @@ check_rights() {
   local account=--as=system:serviceaccount:$namespace:mirach
   refused Forbidden kubectl "$account-storage" get secrets
   refused Forbidden kubectl "$account-controller" get secret mirach-cluster
+  kubectl "$account-storage" get namespace $namespace
   await evict mirach-storage-0
 }
 

@@ -154,6 +154,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 720
+            terminationGracePeriodSeconds: 60
           livenessProbe:
             httpGet: {path: /healthz, port: 7480}
             periodSeconds: 30
@@ -162,7 +163,8 @@ spec:
             terminationGracePeriodSeconds: 60
           lifecycle:
             preStop:
-              exec: {command: [mirach, csi, storage-pre-stop]}
+              # The kubelet also stops the node after a hook that has crashed.
+              exec: {command: [sh, -c, "until mirach csi storage-pre-stop; do sleep 2; done"]}
           terminationMessagePolicy: FallbackToLogsOnError
           resources: {{- toYaml $storage.resources | nindent 12 }}
           securityContext: *unprivileged

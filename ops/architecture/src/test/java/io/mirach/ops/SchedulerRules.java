@@ -17,7 +17,6 @@ final class SchedulerRules {
                     "BusyPoll",
                     "NodeConnection",
                     "NodeConnections",
-                    "NodeNames",
                     "OwnAddresses",
                     "LeaderForwarding",
                     "NodeFormation",

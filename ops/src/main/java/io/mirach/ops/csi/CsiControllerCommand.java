@@ -12,6 +12,8 @@ import io.mirach.ops.csi.rpc.Rpc;
 import io.mirach.ops.csi.rpc.SocketServer;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.NodeNames;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.tls.Token;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -39,6 +42,8 @@ import picocli.CommandLine.Spec;
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class CsiControllerCommand implements Callable<Integer> {
+    private static final int REFRESH_SECONDS = 10;
+
     @Spec CommandSpec spec;
 
     @Option(
@@ -74,6 +79,10 @@ final class CsiControllerCommand implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         CliContext context = MirachCommand.contextOf(spec);
         Cluster cluster = new Cluster(() -> connect(context));
+        // Storage pods change their addresses, and a fence may be needed while DNS is down.
+        Scheduler.timer("names")
+                .scheduleWithFixedDelay(
+                        NodeNames.SHARED::refresh, 0, REFRESH_SECONDS, TimeUnit.SECONDS);
         SocketServer server =
                 new SocketServer(
                         socket, Rpc.identity(), ControllerService.of(cluster, context.clock()));

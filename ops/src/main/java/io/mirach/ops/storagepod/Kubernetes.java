@@ -37,31 +37,40 @@ final class Kubernetes {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final String server;
+    private final Path account;
     private final String namespace;
     private final HttpClient http;
 
     Kubernetes(Map<String, String> environment) {
+        this(server(environment), ACCOUNT);
+    }
+
+    Kubernetes(String server, Path account) {
+        this.server = server;
+        this.account = account;
+        namespace = read(account, "namespace");
+        // With HTTP/2, a connection to a dead API server would outlive its requests' timeouts.
+        http =
+                HttpClient.newBuilder()
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .sslContext(trusting(read(account, "ca.crt")))
+                        .build();
+    }
+
+    private static String server(Map<String, String> environment) {
         String host = environment.get("KUBERNETES_SERVICE_HOST");
         if (host == null) {
             throw new MirachException(ErrorCode.INVALID_CONFIG, "this command runs only in a pod")
                     .withRemedy("install the Helm chart; see docs/kubernetes-storage.md");
         }
-        server =
-                "https://"
-                        + (host.contains(":") ? "[" + host + "]" : host)
-                        + ":"
-                        + environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443");
-        namespace = account("namespace");
-        // With HTTP/2, a connection to a dead API server would outlive its requests' timeouts.
-        http =
-                HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .sslContext(trusting(account("ca.crt")))
-                        .build();
+        return "https://"
+                + (host.contains(":") ? "[" + host + "]" : host)
+                + ":"
+                + environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443");
     }
 
-    private static String account(String file) {
-        return ConfigText.read(ACCOUNT.resolve(file)).strip();
+    private static String read(Path account, String file) {
+        return ConfigText.read(account.resolve(file)).strip();
     }
 
     private static SSLContext trusting(String pem) {
@@ -92,25 +101,54 @@ final class Kubernetes {
         return new Stored("configmaps/" + name, text -> text, text -> text);
     }
 
-    /** How many pods a StatefulSet is to have: 0 once it is uninstalled, empty if unknown. */
+    /**
+     * How many pods a StatefulSet is to have: 0 once it is uninstalled, empty if unknown. A refusal
+     * tells nothing, since the token of a terminating pod expires.
+     */
     OptionalInt replicas(String statefulSet) {
         try {
-            JsonNode set =
-                    call("apis/apps", "statefulsets/" + statefulSet, HttpRequest.newBuilder());
-            return OptionalInt.of(
-                    set.path("metadata").has("deletionTimestamp")
-                            ? 0
-                            : set.at("/spec/replicas").asInt());
-        } catch (MirachException e) {
-            // Uninstalling also deletes the service account and its role.
-            return e.code() == ErrorCode.INVALID_CONFIG ? OptionalInt.of(0) : OptionalInt.empty();
+            Optional<JsonNode> set =
+                    find("apis/apps", "statefulsets/" + statefulSet, HttpRequest.newBuilder());
+            if (set.isEmpty() || isDeleted(set.get()) || isNamespaceDeleted()) {
+                return OptionalInt.of(0);
+            }
+            JsonNode replicas = set.get().at("/spec/replicas");
+            return replicas.isInt() ? OptionalInt.of(replicas.asInt()) : OptionalInt.empty();
+        } catch (MirachException unknown) {
+            return OptionalInt.empty();
         }
     }
 
+    /** Kubernetes deletes the other objects of a namespace only after its pods have ended. */
+    private boolean isNamespaceDeleted() {
+        try {
+            return isDeleted(call("api", "", HttpRequest.newBuilder()));
+        } catch (MirachException unknown) {
+            return false;
+        }
+    }
+
+    private static boolean isDeleted(JsonNode object) {
+        return object.path("metadata").hasNonNull("deletionTimestamp");
+    }
+
     private JsonNode call(String group, String object, HttpRequest.Builder request) {
-        request.uri(URI.create(server + "/" + group + "/v1/namespaces/" + namespace + "/" + object))
+        return find(group, object, request)
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.INVALID_CONFIG,
+                                        "Kubernetes answers 404 for " + object));
+    }
+
+    /**
+     * @param object its path in the namespace; empty for the namespace itself
+     */
+    private Optional<JsonNode> find(String group, String object, HttpRequest.Builder request) {
+        String path = object.isEmpty() ? namespace : namespace + "/" + object;
+        request.uri(URI.create(server + "/" + group + "/v1/namespaces/" + path))
                 // The kubelet replaces the token before it expires.
-                .header("Authorization", "Bearer " + account("token"))
+                .header("Authorization", "Bearer " + read(account, "token"))
                 .timeout(TIMEOUT);
         try {
             var response =
@@ -120,12 +158,15 @@ final class Kubernetes {
                             2 * TIMEOUT.toSeconds(),
                             TimeUnit.SECONDS);
             if (response.statusCode() == 200) {
-                return Json.mapper().readTree(response.body());
+                return Optional.of(Json.mapper().readTree(response.body()));
+            }
+            if (response.statusCode() == 404) {
+                return Optional.empty();
             }
             // The body may quote the request, and so a secret.
             throw new MirachException(
                     switch (response.statusCode()) {
-                        case 401, 403, 404 -> ErrorCode.INVALID_CONFIG;
+                        case 401, 403 -> ErrorCode.INVALID_CONFIG;
                         case 409 -> ErrorCode.CONFLICT;
                         default -> ErrorCode.UNREACHABLE;
                     },

@@ -3,6 +3,7 @@ package io.mirach.admin;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.NodeNames;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Handshakes;
 import java.io.IOException;
@@ -30,6 +31,10 @@ final class NodePorts implements Doors {
         }
         this.endpoints = List.copyOf(endpoints);
         endpoints.forEach(endpoint -> order.add(new Port(endpoint)));
+        if (credentials.usesTls()) {
+            // The name server may fail together with the first node.
+            endpoints.forEach(endpoint -> NodeNames.SHARED.lookUpAhead(endpoint.host()));
+        }
         this.credentials = credentials;
         this.http = credentials.newHttpClient().connectTimeout(AdminClient.CONNECT_TIMEOUT).build();
     }

@@ -2,6 +2,7 @@ package io.mirach.tls;
 
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.NodeNames;
 import io.mirach.protocol.PlainHttp;
 import io.netty.channel.Channel;
 import java.net.URI;
@@ -156,8 +157,11 @@ public final class Credentials {
                 .orElse(Map.of());
     }
 
+    /** May wait a second for the name server; see {@link NodeNames#reachable}. */
     public HttpRequest.Builder request(HttpEndpoint node, String path) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(uri(node, path));
+        // Without TLS, nothing would show that a former address belongs to another cluster now.
+        HttpEndpoint target = usesTls() ? NodeNames.SHARED.reachable(node) : node;
+        HttpRequest.Builder request = HttpRequest.newBuilder(uri(target, path));
         headers().forEach(request::header);
         return request;
     }

@@ -2,11 +2,13 @@ package io.mirach.client.transport;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.NodeNames;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Where a process listens.
@@ -49,6 +51,17 @@ public record NodeAddress(String host, int port) {
     public boolean isLoopback() {
         return host.equals("localhost")
                 || numeric().filter(found -> found.getAddress().isLoopbackAddress()).isPresent();
+    }
+
+    /** By the host's last known address; see {@link NodeNames#find}. */
+    CompletableFuture<InetSocketAddress> find() {
+        return numeric()
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(
+                        () ->
+                                NodeNames.SHARED
+                                        .find(host)
+                                        .thenApply(found -> new InetSocketAddress(found, port)));
     }
 
     /** Looks the host up. Blocks. */

@@ -5,6 +5,7 @@ import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Frame;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.NodeNames;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -12,7 +13,6 @@ import io.mirach.tls.Credentials;
 import io.mirach.tls.Token;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -48,7 +48,6 @@ public class NodeConnections implements AutoCloseable {
     private final Supplier<Optional<UUID>> clusterId;
     private final Map<Route, Entry> byRoute = new ConcurrentHashMap<>();
     private final Map<String, Route> sharedRoutes = new ConcurrentHashMap<>();
-    private final NodeNames names = new NodeNames(NodeAddress::resolve);
     private volatile Optional<RoundTrips> roundTrips = Optional.empty();
     private volatile Map<NodeAddress, String> nodesByHostName = Map.of();
     private volatile boolean closed;
@@ -131,11 +130,12 @@ public class NodeConnections implements AutoCloseable {
         for (StorageNode node : image.nodes().values()) {
             try {
                 NodeAddress address = NodeAddress.parse(node.nativeAddress());
-                names.lookUpAhead(address);
+                NodeNames.SHARED.lookUpAhead(address.host());
                 if (address.numeric().isEmpty()) {
                     // A node that is gone may have left its address to another.
                     named.merge(address, node.name(), (one, other) -> "");
                 }
+                NodeNames.SHARED.lookUpAhead(NodeAddress.parse(node.httpAddress()).host());
             } catch (MirachException toldByRequests) {
                 LOG.debug("node {} has no address", node.name(), toldByRequests);
             }
@@ -228,27 +228,25 @@ public class NodeConnections implements AutoCloseable {
     }
 
     private void open(NodeConnection connection, NodeAddress address) {
-        names.find(address)
+        address.find()
                 .whenComplete(
                         (found, failure) -> {
                             if (failure == null) {
                                 connection.open(loops.socketChannel(), found);
                             } else {
-                                connection.close(notFound(address, failure));
+                                connection.close(
+                                        new MirachException(
+                                                ErrorCode.UNREACHABLE,
+                                                address + ": unknown host",
+                                                failure));
                             }
                         });
-    }
-
-    private static MirachException notFound(NodeAddress address, Throwable failure) {
-        String why = failure instanceof UnknownHostException ? "unknown host" : "closing";
-        return new MirachException(ErrorCode.UNREACHABLE, address + ": " + why, failure);
     }
 
     /** Closes all; requests in flight fail with UNREACHABLE. */
     @Override
     public void close() {
         closed = true;
-        names.close();
         MirachException cause = new MirachException(ErrorCode.UNREACHABLE, "closed by this side");
         byRoute.values().forEach(entry -> entry.connection().close(cause));
     }

@@ -1,10 +1,11 @@
-package io.mirach.client.transport;
+package io.mirach.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.net.InetSocketAddress;
+import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,37 +15,36 @@ import org.junit.jupiter.api.Test;
 
 /** With a name server that answers when it likes. */
 class NodeNamesTest {
-    private static final NodeAddress NODE = new NodeAddress("node-1", 7);
-    private static final NodeAddress OTHER = new NodeAddress("node-2", 7);
+    private static final String NODE = "node-1";
+    private static final String OTHER = "node-2";
+    private static final HttpEndpoint API = new HttpEndpoint(NODE, 7);
 
-    private final Map<NodeAddress, CompletableFuture<String>> answers = new ConcurrentHashMap<>();
-    private final NodeNames names = new NodeNames(this::ask);
+    private final Map<String, CompletableFuture<String>> answers = new ConcurrentHashMap<>();
+    private final NodeNames names = new NodeNames(this::ask, Duration.ofMillis(200));
 
-    private InetSocketAddress ask(NodeAddress node) throws UnknownHostException {
-        String address = answers.get(node).join();
+    private InetAddress ask(String host) throws UnknownHostException {
+        String address = answers.get(host).join();
         if (address.isEmpty()) {
-            throw new UnknownHostException(node.host());
+            throw new UnknownHostException(host);
         }
-        return new NodeAddress(address, node.port()).resolve();
+        return InetAddress.getByName(address);
     }
 
     @AfterEach
     void close() {
         answers.values().forEach(answer -> answer.complete(""));
-        names.close();
     }
 
-    private String find(NodeAddress node) throws Exception {
-        return names.find(node).get(10, TimeUnit.SECONDS).getAddress().getHostAddress();
+    private String find(String host) throws Exception {
+        return names.find(host).get(10, TimeUnit.SECONDS).getHostAddress();
     }
 
     @Test
     void oneSlowAnswerHoldsUpNoOtherNode() throws Exception {
         answers.put(NODE, new CompletableFuture<>());
         answers.put(OTHER, CompletableFuture.completedFuture("127.0.0.2"));
-        CompletableFuture<InetSocketAddress> slow = names.find(NODE);
+        CompletableFuture<InetAddress> slow = names.find(NODE);
         assertThat(find(OTHER)).isEqualTo("127.0.0.2");
-        assertThat(find(new NodeAddress("127.0.0.3", 7))).isEqualTo("127.0.0.3");
         assertThat(slow).isNotDone();
         answers.get(NODE).complete("127.0.0.1");
         assertThat(slow).succeedsWithin(10, TimeUnit.SECONDS);
@@ -83,5 +83,32 @@ class NodeNamesTest {
                 .failsWithin(10, TimeUnit.SECONDS)
                 .withThrowableOfType(Exception.class)
                 .withCauseInstanceOf(UnknownHostException.class);
+        assertThat(names.reachable(API)).isEqualTo(API);
+    }
+
+    @Test
+    void httpUsesTheLastAddressOnlyWhileTheNameFailsOrIsSlow() throws Exception {
+        answers.put(NODE, CompletableFuture.completedFuture("127.0.0.1"));
+        find(NODE);
+        CompletableFuture<String> silent = new CompletableFuture<>();
+        answers.put(NODE, silent);
+        assertThat(names.reachable(API)).hasToString("127.0.0.1:7");
+        silent.complete("");
+        assertThat(names.reachable(API)).hasToString("127.0.0.1:7");
+        answers.put(NODE, CompletableFuture.completedFuture("127.0.0.1"));
+        await().until(() -> names.reachable(API).equals(API));
+    }
+
+    @Test
+    void aRefreshFollowsANodeThatNobodyCalls() throws Exception {
+        answers.put(NODE, CompletableFuture.completedFuture("127.0.0.1"));
+        find(NODE);
+        CompletableFuture<String> moved = new CompletableFuture<>();
+        answers.put(NODE, moved);
+        names.refresh();
+        await().until(() -> moved.getNumberOfDependents() > 0);
+        answers.put(NODE, CompletableFuture.completedFuture(""));
+        moved.complete("127.0.0.2");
+        await().until(() -> names.reachable(API).host().equals("127.0.0.2"));
     }
 }
