@@ -70,7 +70,8 @@ final class CsiNodeCommand implements Callable<Integer> {
                 new SocketServer(
                         socket,
                         Rpc.identity(),
-                        NodeService.of(id, nvme, MirachCommand.contextOf(spec).clock())));
+                        NodeService.of(
+                                id, node.stateDir, nvme, MirachCommand.contextOf(spec).clock())));
         // Last, since the kubelet calls at once; and it is closed first.
         registrationDir.ifPresent(
                 folder ->

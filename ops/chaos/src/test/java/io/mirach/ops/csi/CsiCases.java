@@ -313,6 +313,11 @@ public abstract class CsiCases {
     }
 
     @Test
+    void nodesLearnWhichVolumesHaveHeldData() throws Exception {
+        new UsedClaims(cluster, csi, a).check();
+    }
+
+    @Test
     void aNodeThatWasInstalledAnewGivesUpWhatItHadUnderItsFormerKey() {
         String volume = volume("reinstalled");
         csi.publish(volume, a, EXT4);

@@ -208,6 +208,28 @@ class CsiGuestIT {
     }
 
     @Test
+    void aVolumeThatHasLostItsFirstExtentIsNotFormattedAgain() throws IOException {
+        Claim claim = Claim.of(creation("lost start", 64 * MIB), EXT4);
+        twice(claim.stage(), claim.unstage());
+        twice(
+                claim.stage().setVolumeCapability(BLOCK),
+                claim.publish("/k/a").setVolumeCapability(BLOCK));
+        guest.run("dd if=/dev/zero of=/k/a bs=1M count=4 conv=fsync");
+        twice(claim.unpublish("/k/a"), claim.unstage());
+        node.refuses(claim.stage(), FAILED_PRECONDITION, "not formatted again");
+
+        await().atMost(LIMIT)
+                .until(() -> cluster.root().volume(claim.volume()).allocatedBytes().orElse(0) > 0);
+        node.refuses(claim.as(EXT4).stage(), FAILED_PRECONDITION, "not formatted again");
+
+        Claim next = Claim.of(creation("next", 64 * MIB), EXT4);
+        twice(next.stage(), next.unstage());
+        assertThat(guest.run("ls /state/mounted"))
+                .contains(next.context().get("subsystem"))
+                .doesNotContain(claim.context().get("subsystem"));
+    }
+
+    @Test
     void aLargerCloneOfXfsIsMountedBesideItsParent() throws IOException {
         Claim parent = Claim.of(creation("xfs", MIB), XFS);
         twice(parent.stage(), parent.publish("/k/a"));

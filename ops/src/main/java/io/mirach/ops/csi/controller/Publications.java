@@ -53,10 +53,13 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
         try (Turns.Turn turn = turns.take(volume)) {
             HostOrderView order =
                     cluster.call(client -> order(client, volume, node, access.orderMode()));
+            boolean used =
+                    !access.block()
+                            && cluster.call(client -> UsedVolumes.isUsed(client, volume, patience));
             NvmeAddress gateway = NvmeAddress.parse(order.paths().get(0).nvmeUris().get(0));
             return ControllerPublishVolumeResponse.newBuilder()
                     .putAllPublishContext(
-                            new Connection(order.subsystem(), order.namespace(), gateway)
+                            new Connection(order.subsystem(), order.namespace(), gateway, used)
                                     .toContext())
                     .build();
         }

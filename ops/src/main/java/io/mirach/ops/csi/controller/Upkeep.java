@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Renews the token, and removes the gateways of nodes that are gone. */
+/** Renews the token, tags used volumes, and removes the gateways of nodes that are gone. */
 // Confined to the thread that runs it.
 public final class Upkeep implements Runnable {
     /** How often to run it. A token lasts 12 hours unless its maker says otherwise. */
@@ -38,7 +38,11 @@ public final class Upkeep implements Runnable {
     public void run() {
         try {
             cluster.renewToken();
-            cluster.call(this::removeGateways);
+            cluster.call(
+                    client -> {
+                        UsedVolumes.tagAll(client);
+                        return removeGateways(client);
+                    });
         } catch (MirachException e) {
             LOG.warn("Upkeep failed, and is repeated in an hour: {}", e.toString());
         } catch (InterruptedException e) {

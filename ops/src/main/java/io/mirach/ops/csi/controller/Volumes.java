@@ -43,7 +43,7 @@ import java.util.function.Supplier;
 record Volumes(Cluster cluster, Turns turns, Patience patience) {
     // Not the parent in the volume's view: that goes when a clone is flattened.
     private static final String SOURCE_TAG = "csi-source";
-    private static final String NAME_TAG = "csi-name";
+    static final String NAME_TAG = "csi-name";
     private static final long DEFAULT_BYTES = 1L << 30;
     // mkfs.xfs refuses less.
     private static final long XFS_BYTES = 300L << 20;

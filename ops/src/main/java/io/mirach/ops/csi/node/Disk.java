@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -30,7 +31,7 @@ record Disk(String name) {
     private static final int BLKID_FOUND_NOTHING = 2;
     private static final int E2FSCK_LEFT_ERRORS = 4;
     private static final int E2FSCK_COULD_NOT_CHECK = 8;
-    private static final int E2FSCK_INTERRUPTED = 32;
+    private static final int E2FSCK_MISUSED = 16;
     // The defaults of mkfs follow the image's release, but the node's kernel must mount the result.
     private static final String XFS_FEATURES = "-m bigtime=1,inobtcount=1,rmapbt=0 -i nrext64=0";
     private static final String EXT4_FEATURES =
@@ -109,11 +110,20 @@ record Disk(String name) {
         }
     }
 
-    /** Mounts its file system, and first makes one if the disk is blank. */
-    void mount(Path point, Access access) throws IOException, InterruptedException {
-        String type = fileSystem(access);
-        if (type.equals(Access.EXT4) && !access.readsOnly() && !isReadOnly()) {
-            checkExt4();
+    /**
+     * Mounts its file system, and first makes one if the volume never had any.
+     *
+     * @param used whether the volume is known to have held data
+     */
+    void mount(Path point, Access access, UUID namespace, boolean used)
+            throws IOException, InterruptedException {
+        FormatMark mark = new FormatMark(this, namespace);
+        String type = fileSystem(access, mark, used);
+        if (!access.readsOnly() && !isReadOnly()) {
+            mark.clear();
+            if (type.equals(Access.EXT4)) {
+                checkExt4();
+            }
         }
         List<String> options = new ArrayList<>(access.mountFlags());
         options.add(access.readsOnly() ? "ro" : "rw");
@@ -145,15 +155,17 @@ record Disk(String name) {
      */
     private void checkExt4() throws IOException, InterruptedException {
         Program check = Program.attempt("e2fsck", "-p", file().toString());
-        if (check.exitCode() >= E2FSCK_INTERRUPTED) {
+        if (check.exitCode() >= E2FSCK_MISUSED) {
             check.succeeded();
         }
-        if (check.exitCode() >= E2FSCK_COULD_NOT_CHECK) {
-            // For example, a newer system has made it. The kernel may well know its features.
+        // Its exit codes for that, 8 and 12, are also those of a check that was aborted.
+        if (check.exitCode() >= E2FSCK_COULD_NOT_CHECK
+                && check.output().startsWith(file() + " has unsupported feature(s):")) {
+            // A newer system has made it. The kernel may well know its features.
             LOG.warn("Mounting {} unchecked: {}", file(), check.output());
             return;
         }
-        if ((check.exitCode() & E2FSCK_LEFT_ERRORS) != 0) {
+        if (check.exitCode() >= E2FSCK_LEFT_ERRORS) {
             throw Rpc.failure(
                     Status.FAILED_PRECONDITION,
                     "the file system needs a manual repair: take a snapshot, then use 'mirach map' and e2fsck. "
@@ -164,10 +176,16 @@ record Disk(String name) {
         }
     }
 
-    private String fileSystem(Access access) throws IOException, InterruptedException {
+    private String fileSystem(Access access, FormatMark mark, boolean used)
+            throws IOException, InterruptedException {
         Program blkid = probe();
         if (blkid.exitCode() == BLKID_FOUND_NOTHING && blkid.output().isEmpty() && beginsBlank()) {
-            return format(access);
+            if (used && !mark.isSet()) {
+                throw Rpc.failure(
+                        Status.FAILED_PRECONDITION,
+                        "the volume has held data, but its file system is gone; it is not formatted again. Restore a backup, or delete the claim; see docs/kubernetes.md");
+            }
+            return format(access, mark);
         }
         List<String> found =
                 (blkid.exitCode() == BLKID_FOUND_NOTHING ? "" : blkid.succeeded())
@@ -208,7 +226,7 @@ record Disk(String name) {
         }
     }
 
-    private String format(Access access) throws IOException, InterruptedException {
+    private String format(Access access, FormatMark mark) throws IOException, InterruptedException {
         if (access.readsOnly()) {
             throw Rpc.failure(
                     Status.FAILED_PRECONDITION,
@@ -216,6 +234,7 @@ record Disk(String name) {
         }
         String type = access.fileSystem().isEmpty() ? Access.EXT4 : access.fileSystem();
         LOG.info("Making {} on {}", type, file());
+        mark.set();
         // There is nothing to discard, and no root who needs blocks of his own.
         if (type.equals(Access.XFS)) {
             // Releases before 6.10 refuse these two options.

@@ -45,9 +45,16 @@ public final class NodeService {
         this.publishing = new Publishing(staging);
     }
 
-    public static ServerServiceDefinition of(NodeId id, NvmeHost nvme, CliClock clock) {
+    public static ServerServiceDefinition of(
+            NodeId id, Path stateDir, NvmeHost nvme, CliClock clock) {
         GuestDisks.installRule();
-        NodeService node = new NodeService(new Staging(nvme, id.host(), new Patience(clock)));
+        NodeService node =
+                new NodeService(
+                        new Staging(
+                                nvme,
+                                id.host(),
+                                new MountedOrders(stateDir.resolve("mounted")),
+                                new Patience(clock)));
         return new Rpc("csi.v1.Node")
                 .constant(
                         "NodeGetCapabilities",

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * Where a volume is mounted within its staging folder: {@code VOLUME+NAMESPACE+SUBSYSTEM}. That
- * name is the plug-in's only record. It is made before the disk is connected and deleted after it
- * is disconnected, so unstaging finds all that a call has left that was cut off.
+ * name is the only record of a staging. It is made before the disk is connected and deleted after
+ * it is disconnected, so unstaging finds all that a call has left that was cut off.
  */
 record Staged(Path folder, String volume, UUID namespace, String subsystem) {
     private static final Pattern NAME =

@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Connects a volume's disk and mounts it once for the whole node, and undoes that. */
-record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
+record Staging(NvmeHost nvme, HostIdentity host, MountedOrders mounted, Patience patience) {
     private static final Logger LOG = LoggerFactory.getLogger(Staging.class);
 
     /** The disk, if the kernel has it from that order. */
@@ -44,7 +44,7 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
             throws IOException, InterruptedException {
         Staged staged = new Staged(folder, volume, order.namespace(), order.subsystem());
         if (isWhole(staged)) {
-            finish(staged, access);
+            finish(staged, order, access);
             return;
         }
         nvme.load();
@@ -63,11 +63,15 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
                 if (access.block()) {
                     Mount.bind(disk.file(), staged.point());
                 } else {
-                    disk.mount(staged.point(), access);
+                    disk.mount(
+                            staged.point(),
+                            access,
+                            order.namespace(),
+                            order.used() || mounted.has(order.subsystem()));
                 }
             }
             LOG.info("Staged volume {} as {}", volume, disk.file());
-            finish(staged, access);
+            finish(staged, order, access);
         } catch (IOException | RuntimeException e) {
             // After most errors the kubelet does not unstage.
             undo(staged);
@@ -75,15 +79,35 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
         }
     }
 
-    private void finish(Staged staged, Access access) throws IOException, InterruptedException {
+    private void finish(Staged staged, Connection order, Access access)
+            throws IOException, InterruptedException {
         Mount mount = staged.mount().orElseThrow();
         if (!fits(mount, access)) {
             throw Rpc.failure(
                     Status.ALREADY_EXISTS,
                     "volume " + staged.volume() + " is staged with another capability");
         }
+        if (!access.block() && !order.used()) {
+            mounted.add(order.subsystem(), other -> isSurelyWithdrawn(order, other));
+        }
         // A clone may be larger than its source, and a volume may have grown while nobody had it.
         disk(staged).orElseThrow(() -> gone(staged.volume())).grow(mount);
+    }
+
+    private boolean isSurelyWithdrawn(Connection current, String subsystem) {
+        try {
+            return nvme.controllers(subsystem).isEmpty() && isWithdrawn(current, subsystem);
+        } catch (StatusRuntimeException cannotTell) {
+            return false;
+        }
+    }
+
+    /** Asks the gateway of the current order. */
+    private boolean isWithdrawn(Connection current, String subsystem) {
+        return OrderCheck.isWithdrawn(
+                new InetSocketAddress(current.gateway().ip(), current.gateway().port()),
+                host,
+                subsystem);
     }
 
     private void undo(Staged staged) throws InterruptedException {
@@ -129,11 +153,7 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
         older.forEach(each -> subsystems.add(each.subsystem()));
         subsystems.remove(staged.subsystem());
         // It may be this call that is the older one.
-        if (!subsystems.isEmpty()
-                && OrderCheck.isWithdrawn(
-                        new InetSocketAddress(order.gateway().ip(), order.gateway().port()),
-                        host,
-                        order.subsystem())) {
+        if (!subsystems.isEmpty() && isWithdrawn(order, order.subsystem())) {
             throw Rpc.failure(
                     Status.FAILED_PRECONDITION,
                     "this publication of volume " + staged.volume() + " was withdrawn");

@@ -5,11 +5,16 @@ import io.mirach.model.NvmeAddress;
 import java.util.Map;
 import java.util.UUID;
 
-/** The publish context: what a node needs of a host order to connect. */
-public record Connection(String subsystem, UUID namespace, NvmeAddress gateway) {
+/**
+ * The publish context: what a node needs of a host order to connect.
+ *
+ * @param used whether the volume has held data, and so must not be formatted
+ */
+public record Connection(String subsystem, UUID namespace, NvmeAddress gateway, boolean used) {
     private static final String SUBSYSTEM = "subsystem";
     private static final String NAMESPACE = "namespace";
     private static final String GATEWAY = "gateway";
+    private static final String USED = "used";
 
     public Connection {
         HostOrder.checkHost(subsystem);
@@ -20,7 +25,8 @@ public record Connection(String subsystem, UUID namespace, NvmeAddress gateway) 
         return new Connection(
                 field(context, SUBSYSTEM),
                 UUID.fromString(field(context, NAMESPACE)),
-                NvmeAddress.parse(field(context, GATEWAY)));
+                NvmeAddress.parse(field(context, GATEWAY)),
+                !context.getOrDefault(USED, "false").equals("false"));
     }
 
     private static String field(Map<String, String> context, String key) {
@@ -29,6 +35,13 @@ public record Connection(String subsystem, UUID namespace, NvmeAddress gateway) 
 
     public Map<String, String> toContext() {
         return Map.of(
-                SUBSYSTEM, subsystem, NAMESPACE, namespace.toString(), GATEWAY, gateway.toString());
+                SUBSYSTEM,
+                subsystem,
+                NAMESPACE,
+                namespace.toString(),
+                GATEWAY,
+                gateway.toString(),
+                USED,
+                Boolean.toString(used));
     }
 }
