@@ -24,7 +24,10 @@ gateway: {$light}
 EOF
   cat driver.yaml - >values.yaml <<EOF
 storage: {enabled: true, hosts: [a, b, c], paths: [/mnt/disk], placementGroups: 3, minReadySeconds: 0, $light}
+backup: {enabled: true, replicas: 1, nodeSelector: {kubernetes.io/hostname: d}, stores: {s3: {}},
+  directory: {hostPath: {path: /mnt/backups, type: DirectoryOrCreate}}, $light}
 EOF
+  create_backup_secrets
 }
 
 mirach() {
@@ -82,6 +85,7 @@ check_rights() {
   local account=--as=system:serviceaccount:$namespace:mirach
   refused Forbidden kubectl "$account-storage" get secrets
   refused Forbidden kubectl "$account-controller" get secret mirach-cluster
+  refused Forbidden kubectl "$account-backup" get secret mirach-cluster
   kubectl "$account-storage" get namespace $namespace
   await evict mirach-storage-0
 }
@@ -115,7 +119,7 @@ read_data() {
 }
 
 gateway_state() {
-  mirach gateway ls -o json | jq -r '.[].state'
+  mirach gateway ls -o json | jq -r '.[] | select(.name | startswith("mirach-backup-") | not).state'
 }
 
 reinstall() {
@@ -210,7 +214,7 @@ delete_namespace() {
 check_logs() {
   collect_logs
   helm get all site >logs/release
-  expect '' sed -En '/mirach_[0-9]+_[0-9a-f]{64}|MJ1-\w|PRIVATE KEY/F' logs/*
+  expect '' sed -En '/mirach_[0-9]+_[0-9a-f]{64}|M[JG]1-\w|PRIVATE KEY/F' logs/*
 }
 
 use_existing_cluster() {

@@ -26,6 +26,8 @@ check_values() {
   refused 'sets state-dir itself' "$@" --set storage.config.state-dir=/tmp
   refused paths "$@" --set 'storage.paths={/a/../b}'
   refused replikas "$@" --set storage.replikas=5
+  refused 'needs storage.enabled' "$@" --set-json 'storage.enabled=false,storage.hosts=[]' \
+    --set 'cluster.endpoints={a:1},cluster.ca=BEGIN CERTIFICATE,cluster.tokenSecret=t'
   jq -n --arg odd "$odd" '{storageClass: {name: "007", parameters: {pool: $odd, readIops: 2000000}},
     storage: {hosts: ["1", "true", "null"], javaOptions: $odd, config: {zone: $odd}}}' >odd.json
   "$@" --values odd.json | kubectl create --dry-run=server -o json -f - |

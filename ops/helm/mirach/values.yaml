@@ -68,6 +68,29 @@ storage:
     requests: {cpu: 500m, memory: 2Gi}
   javaOptions: ""
 
+# Backup workers for those storage nodes.
+backup:
+  enabled: false
+  # One takes over when the other fails.
+  replicas: 2
+  # Your Secret with the key files, mounted at /keys.
+  keysSecret: mirach-backup-keys
+  # Your Secret with each S3 store's credentials, under the store's name. It is mounted at /credentials.
+  credentialsSecret: mirach-backup-credentials
+  # The S3 stores, with their settings of docs/backup-stores.md: {paris: {}, lyon: {ca: /credentials/ca.pem}}.
+  stores: {}
+  # For a directory store at /backups, a volume that all workers share: {nfs: {server: nas, path: /mirach}}.
+  directory: {}
+  # For keys in Vault, as in docs/keys.md: {address: URL, token-file: /credentials/vault-token}.
+  transit: {}
+  # As for a gateway, such as {backup-rate: 128MiB}.
+  limits: {}
+  nodeSelector: {}
+  tolerations: []
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+  javaOptions: ""
+
 storageClass:
   create: true
   name: mirach

@@ -90,6 +90,8 @@ class Pod:
             path.chmod(0o777)
         for name, text in self.files(source).items():
             (path / name).write_text(text)
+            if "secret" in source and "fsGroup" not in self.spec["securityContext"]:
+                (path / name).chmod(source["secret"]["defaultMode"])
         return path.absolute()
 
     def await_volumes(self) -> bool:

@@ -40,3 +40,7 @@ imagePullSecrets:
 {{- define "mirach.host" -}}
 mirach-storage-{{ last . }}.mirach-storage.{{ (first .).Release.Namespace }}.svc.{{ (first .).Values.clusterDomain }}
 {{- end }}
+
+{{- define "mirach.endpoints" -}}
+{{ range until 3 }}{{ if . }},{{ end }}{{ include "mirach.host" (list $ .) }}:7480{{ end }}
+{{- end }}

@@ -6,7 +6,7 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
 data:
   {{- if .Values.storage.enabled }}
-  endpoints: "{{ range until 3 }}{{ if . }},{{ end }}{{ include "mirach.host" (list $ .) }}:7480{{ end }}"
+  endpoints: {{ include "mirach.endpoints" . | quote }}
   {{- else }}
   endpoints: {{ join "," .Values.cluster.endpoints | quote }}
   ca.pem: {{ quote .Values.cluster.ca }}

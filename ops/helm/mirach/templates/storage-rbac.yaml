@@ -14,7 +14,7 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   annotations: {helm.sh/resource-policy: keep}
 rules:
-  - {apiGroups: [""], resources: [secrets], resourceNames: [mirach-cluster, mirach-token], verbs: [get, patch]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [mirach-cluster, mirach-token, mirach-backup], verbs: [get, patch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [mirach], verbs: [get, patch]}
   - {apiGroups: [""], resources: [namespaces], resourceNames: [{{ quote .Release.Namespace }}], verbs: [get]}
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [mirach-storage], verbs: [get]}

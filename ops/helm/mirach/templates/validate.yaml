@@ -14,6 +14,8 @@
     {{- fail "set either cluster.token or cluster.tokenSecret" }}
   {{- else if and $cluster.token (not (regexMatch "^mirach_[0-9]+_[0-9a-f]{64}$" (trim $cluster.token))) }}
     {{- fail "cluster.token must be the output of 'mirach token create'; use --set-file cluster.token=FILE" }}
+  {{- else if (.Values.backup).enabled }}
+    {{- fail "backup.enabled needs storage.enabled; an existing Mirach cluster has its own backup workers" }}
   {{- else if lookup "apps/v1" "StatefulSet" .Release.Namespace "mirach-storage" }}
     {{- fail "this would stop the storage nodes; set storage.enabled=true, or uninstall first" }}
   {{- end }}

@@ -1,7 +1,10 @@
 package io.mirach.ops.csi;
 
 import io.mirach.cli.CommandProvider;
+import io.mirach.ops.csi.backup.ClaimBackupsCommand;
+import io.mirach.ops.csi.backup.ClaimRestoreCommand;
 import io.mirach.ops.storagepod.AgentCommand;
+import io.mirach.ops.storagepod.BackupJoinCommand;
 import io.mirach.ops.storagepod.PreStopCommand;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -10,14 +13,17 @@ import picocli.CommandLine.Command;
 public final class CsiCommands implements CommandProvider {
     @Command(
             name = "csi",
-            description = "Run the components of the Kubernetes CSI driver.",
+            description = "Run the Kubernetes CSI driver, and restore claims.",
             synopsisSubcommandLabel = "COMMAND",
             subcommands = {
                 CsiControllerCommand.class,
                 CsiNodeCommand.class,
                 CsiGatewayCommand.class,
                 AgentCommand.class,
-                PreStopCommand.class
+                PreStopCommand.class,
+                BackupJoinCommand.class,
+                ClaimBackupsCommand.class,
+                ClaimRestoreCommand.class
             })
     static final class Csi {}
 

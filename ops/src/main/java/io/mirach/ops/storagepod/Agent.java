@@ -91,6 +91,7 @@ final class Agent {
                 if (created) {
                     DriverAccess.publish(
                             admin, configMaps.apply("mirach"), secrets.apply("mirach-token"));
+                    BackupWorkers.admit(admin, secrets.apply(BackupWorkers.SECRET));
                 }
             } catch (MirachException e) {
                 return "retrying to publish tokens: " + e.getMessage();

@@ -22,7 +22,6 @@ import io.mirach.cli.Wording;
 import io.mirach.model.Volume;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
-import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -359,23 +358,8 @@ final class BackupRestoreCommand extends ChangeCommand {
             throws InterruptedException {
         RestoreView last =
                 noWait
-                        ? ordered
-                        : new JobWatch(spec, client)
-                                .await(
-                                        "restoring " + ordered.volume(),
-                                        () -> client.restore(ordered.id()),
-                                        now -> now.state() != RestoreView.State.RUNNING,
-                                        now ->
-                                                new JobWatch.Standing(
-                                                        now.progress(), now.problem()));
-        if (last.state() == RestoreView.State.FAILED) {
-            throw JobWatch.failure(
-                    "the restore of " + last.volume() + " failed, and left no volume",
-                    last.problem()
-                            .orElse(
-                                    new Problem(
-                                            ErrorCode.CONFLICT.name(), "it was cancelled", "")));
-        }
+                        ? JobWatch.unlessFailed(ordered)
+                        : new JobWatch(spec, client).restore(ordered);
         out.println(
                 "%s backup %s of %s as volume %s%s"
                         .formatted(

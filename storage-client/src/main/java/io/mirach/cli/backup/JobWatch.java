@@ -4,6 +4,7 @@ import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.JobProgress;
+import io.mirach.admin.backup.RestoreView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.MirachCommand;
@@ -21,7 +22,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Waits for a worker's job, however long it takes, unless it is stuck. Confined to one thread. */
-final class JobWatch {
+public final class JobWatch {
     // Longer than another worker needs to take a job over.
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration LOOK_INTERVAL = Duration.ofMillis(500);
@@ -39,7 +40,7 @@ final class JobWatch {
     private final CliClock clock;
     private final Progress progress;
 
-    JobWatch(CommandSpec spec, BackupClient client) {
+    public JobWatch(CommandSpec spec, BackupClient client) {
         this.client = client;
         clock = MirachCommand.contextOf(spec).clock();
         progress = new Progress(spec.commandLine().getErr(), clock);
@@ -91,6 +92,28 @@ final class JobWatch {
             // A tenant may not ask. Any other failure shows at the next look.
             return false;
         }
+    }
+
+    /** Waits until its volume can be used. */
+    public RestoreView restore(RestoreView ordered) throws InterruptedException {
+        return unlessFailed(
+                await(
+                        "restoring " + ordered.volume(),
+                        () -> client.restore(ordered.id()),
+                        now -> now.state() != RestoreView.State.RUNNING,
+                        now -> new Standing(now.progress(), now.problem())));
+    }
+
+    static RestoreView unlessFailed(RestoreView restore) {
+        if (restore.state() == RestoreView.State.FAILED) {
+            throw failure(
+                    "the restore of " + restore.volume() + " failed, and left no volume",
+                    restore.problem()
+                            .orElse(
+                                    new Problem(
+                                            ErrorCode.CONFLICT.name(), "it was cancelled", "")));
+        }
+        return restore;
     }
 
     /** Waits for a backup with a higher number or in a later chain, and says what it is. */
