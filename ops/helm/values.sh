@@ -12,6 +12,11 @@ refused() {
   return 1
 }
 
+read_cache() {
+  helm template site "$here/mirach" --kube-version "$version" --values driver.yaml \
+    --set "storage.enabled=true,storage.className=local,storage.resources.$1" | sed -n 's/^ *read-cache: //p' | sort -u
+}
+
 check_values() {
   # shellcheck disable=SC2016 # it must stay as it is
   local odd=$'no: "a" #\\ {{ b }}\n---\n- $(c)' jar=("$home"/lib/mirach-ops-*.jar)
@@ -28,6 +33,16 @@ check_values() {
   refused replikas "$@" --set storage.replikas=5
   refused 'needs storage.enabled' "$@" --set-json 'storage.enabled=false,storage.hosts=[]' \
     --set 'cluster.endpoints={a:1},cluster.ca=BEGIN CERTIFICATE,cluster.tokenSecret=t'
+  expect 0MiB read_cache requests.memory=2Gi
+  expect 512MiB read_cache requests.memory=8Gi
+  expect 476MiB read_cache requests.memory=8G
+  expect 4096MiB read_cache requests.memory=0.5Ti
+  expect '' read_cache requests.memory=8Gi,storage.resources.limits.memory=8Gi
+  expect 0 read_cache requests.memory=8Gi,storage.config.limits.read-cache=0
+  "$@" --set openshift=true | kubectl create --dry-run=server -o json -f - | jq -se '
+    ([.[].spec.template.spec // empty | .serviceAccountName] | sort) ==
+      ([.[] | select(.metadata.name == "mirach-privileged").subjects[].name] | sort) and
+    [.[].spec.template.spec.securityContext.seLinuxOptions.type // empty] == ["spc_t", "spc_t"]'
   jq -n --arg odd "$odd" '{storageClass: {name: "007", parameters: {pool: $odd, readIops: 2000000}},
     storage: {hosts: ["1", "true", "null"], javaOptions: $odd, config: {zone: $odd}}}' >odd.json
   "$@" --values odd.json | kubectl create --dry-run=server -o json -f - |

@@ -59,11 +59,12 @@ storage:
   minReadySeconds: 30
   # How long a deleted pod keeps serving while a placement group needs it for its quorum: a week.
   terminationGracePeriodSeconds: 604800
-  priorityClassName: system-cluster-critical
+  # Only this class protects a pod without limits from the OOM killer.
+  priorityClassName: system-node-critical
   nodeSelector: {}
   tolerations: []
-  # See docs/memory.md. Without a memory limit, the read cache takes up to 4 GiB more,
-  # and the index up to 200 MiB per TiB of disk. With a limit, both fit themselves into it.
+  # See docs/memory.md. From a request of 6Gi, 1/16 of it is read cache. The index takes up to 200 MiB more
+  # per TiB of disk. With a memory limit, both fit themselves into that instead.
   resources:
     requests: {cpu: 500m, memory: 2Gi}
   javaOptions: ""
@@ -126,3 +127,8 @@ gateway:
   javaOptions: ""
 
 clusterDomain: cluster.local
+
+# Grants the pods OpenShift's constraint 'privileged'.
+openshift: false
+# The SELinux type of gateways and storage pods, which write folders of their hosts. With openshift, the default is spc_t.
+seLinuxType: ""

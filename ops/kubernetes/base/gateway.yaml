@@ -1,4 +1,9 @@
 # Generated from the Helm chart by ops/helm/manifests.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: mirach-gateway
+---
 # Serves the volumes of its node to the node's kernel, at 127.0.0.1:4420.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -13,6 +18,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: mirach-gateway}
     spec:
+      serviceAccountName: mirach-gateway
       priorityClassName: system-node-critical
       hostNetwork: true
       # The node's resolver: the cluster's may need a volume.
@@ -23,6 +29,8 @@ spec:
         kubernetes.io/os: linux
       tolerations:
         - operator: Exists
+      securityContext:
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: gateway
           image: mirach
@@ -50,7 +58,6 @@ spec:
             readOnlyRootFilesystem: true
             # To tell Linux that it writes the node's dirty pages, and so must not wait for them.
             capabilities: {drop: [ALL], add: [SYS_RESOURCE]}
-            seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: state, mountPath: /var/lib/mirach-csi}
             - {name: cluster, mountPath: /etc/mirach, readOnly: true}

@@ -1,4 +1,9 @@
 # Generated from the Helm chart by ops/helm/manifests.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: mirach-node
+---
 # Connects, formats and mounts volumes for the kubelet. No I/O passes through it, so it may restart at any time.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -11,6 +16,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: mirach-node}
     spec:
+      serviceAccountName: mirach-node
       priorityClassName: system-node-critical
       # The kernel keeps an NVMe connection in the network namespace of the process that made it.
       hostNetwork: true

@@ -44,3 +44,22 @@ mirach-storage-{{ last . }}.mirach-storage.{{ (first .).Release.Namespace }}.svc
 {{- define "mirach.endpoints" -}}
 {{ range until 3 }}{{ if . }},{{ end }}{{ include "mirach.host" (list $ .) }}:7480{{ end }}
 {{- end }}
+
+{{/* For the security context of a pod that writes folders of its host without privileges. */}}
+{{- define "mirach.seLinux" }}
+{{- with .Values.seLinuxType | default (empty .Values.openshift | ternary "" "spc_t") }}
+        seLinuxOptions: {type: {{ quote . }}}
+{{- end }}
+{{- end }}
+
+{{/* A node sizes its read cache by the memory limit, or else by the machine. This applies its rule to the request. */}}
+{{- define "mirach.readCache" -}}
+{{- $resources := .Values.storage.resources | default dict }}
+{{- if and ($resources.requests).memory (not ($resources.limits).memory) }}
+{{- $request := toString $resources.requests.memory }}
+{{- $unit := regexFind "[A-Za-z]*$" $request }}
+{{- $factors := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $mib := div (mulf (trimSuffix $unit $request) (get $factors $unit | default 0) | int64) 1048576 }}
+limits: {read-cache: {{ lt $mib 6144 | ternary 0 (div $mib 16 | min 4096) }}MiB}
+{{- end }}
+{{- end }}

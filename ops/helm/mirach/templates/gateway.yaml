@@ -1,3 +1,9 @@
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: mirach-gateway
+  namespace: {{ quote .Release.Namespace }}
+---
 # Serves the volumes of its node to the node's kernel, at 127.0.0.1:4420.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -13,6 +19,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: mirach-gateway}
     spec:
+      serviceAccountName: mirach-gateway
       priorityClassName: system-node-critical
       hostNetwork: true
       {{- if .Values.storage.enabled }}
@@ -24,6 +31,9 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- include "mirach.placement" (list . .Values.node) | nindent 6 }}
+      securityContext:
+        seccompProfile: {type: RuntimeDefault}
+        {{- include "mirach.seLinux" . }}
       containers:
         - name: gateway
           image: {{ include "mirach.image" . }}
@@ -49,7 +59,6 @@ spec:
             readOnlyRootFilesystem: true
             # To tell Linux that it writes the node's dirty pages, and so must not wait for them.
             capabilities: {drop: [ALL], add: [SYS_RESOURCE]}
-            seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: state, mountPath: /var/lib/mirach-csi}
             - {name: cluster, mountPath: /etc/mirach, readOnly: true}

@@ -1,3 +1,9 @@
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: mirach-node
+  namespace: {{ quote .Release.Namespace }}
+---
 # Connects, formats and mounts volumes for the kubelet. No I/O passes through it, so it may restart at any time.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -11,6 +17,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: mirach-node}
     spec:
+      serviceAccountName: mirach-node
       priorityClassName: system-node-critical
       # The kernel keeps an NVMe connection in the network namespace of the process that made it.
       hostNetwork: true

@@ -20,7 +20,7 @@ data:
       {{- range $disks }}
       - /disks/{{ . }}/mirach
       {{- end }}
-    {{- with mergeOverwrite (deepCopy ($storage.config | default dict)) (dig $name dict ($storage.nodeConfig | default dict)) }}
+    {{- with mergeOverwrite (include "mirach.readCache" $ | fromYaml) (deepCopy ($storage.config | default dict)) (dig $name dict ($storage.nodeConfig | default dict)) }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
   {{- end }}
@@ -89,6 +89,7 @@ spec:
         runAsUser: 7480
         runAsGroup: 7480
         seccompProfile: {type: RuntimeDefault}
+        {{- include "mirach.seLinux" . }}
       initContainers:
         - name: directories
           image: {{ include "mirach.image" . }}
