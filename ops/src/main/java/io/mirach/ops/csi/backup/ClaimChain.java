@@ -1,7 +1,5 @@
 package io.mirach.ops.csi.backup;
 
-import io.mirach.admin.AdminClient;
-import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.StoredChainView;
 import io.mirach.cli.Wording;
 import io.mirach.model.Printable;
@@ -40,9 +38,9 @@ record ClaimChain(
     }
 
     /** Whichever cluster wrote them. Warns of each chain that cannot be read. */
-    static List<ClaimChain> in(AdminClient admin, String store, PrintWriter err) {
+    static List<ClaimChain> in(List<StoredChainView> stored, PrintWriter err) {
         List<ClaimChain> found = new ArrayList<>();
-        for (StoredChainView chain : new BackupClient(admin).storedChains(store)) {
+        for (StoredChainView chain : stored) {
             chain.problem()
                     .map(problem -> "warning: chain " + chain.id() + ": " + problem.message())
                     .ifPresent(warning -> err.println(Printable.line(warning)));
@@ -68,16 +66,23 @@ record ClaimChain(
     }
 
     /**
-     * The only volume that the claim had until then. Never just the latest: a StatefulSet replaces
-     * a deleted claim with an empty one, which is backed up too.
+     * The only volume that the claim has had. Neither the latest nor the one of a time: a
+     * StatefulSet replaces a deleted claim with an empty one, and clusters may share a store.
+     *
+     * @param allKnown whether each chain of the store could be read
      */
     static String volumeOf(
-            List<ClaimChain> all, Claim claim, Optional<String> volume, Optional<Long> atMs) {
+            List<ClaimChain> all, Claim claim, Optional<String> volume, boolean allKnown) {
+        if (volume.isEmpty() && !allKnown) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "a chain that cannot be read may belong to claim " + claim)
+                    .withRemedy("choose a volume from 'mirach csi backups' with --volume");
+        }
         List<ClaimChain> meant =
                 all.stream()
                         .filter(each -> each.claim.equals(claim.toString()))
                         .filter(each -> volume.orElse(each.volume).equals(each.volume))
-                        .filter(each -> each.begunAtMs <= atMs.orElse(Long.MAX_VALUE))
                         .toList();
         if (meant.isEmpty()) {
             throw new MirachException(

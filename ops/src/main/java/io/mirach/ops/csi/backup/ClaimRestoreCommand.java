@@ -7,6 +7,7 @@ import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.StoredChainView;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.ExitCode;
@@ -169,8 +170,10 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
     }
 
     private BackupId choose(AdminClient admin, Claim old, Optional<Long> atMs) {
-        List<ClaimChain> chains = ClaimChain.in(admin, store, spec.commandLine().getErr());
-        String name = ClaimChain.volumeOf(chains, old, volume, atMs);
+        List<StoredChainView> stored = new BackupClient(admin).storedChains(store);
+        List<ClaimChain> chains = ClaimChain.in(stored, spec.commandLine().getErr());
+        boolean allKnown = stored.stream().allMatch(chain -> chain.problem().isEmpty());
+        String name = ClaimChain.volumeOf(chains, old, volume, allKnown);
         ChoiceView choice =
                 new BackupClient(admin)
                         .choice(store, name, atMs, Optional.empty(), false)

@@ -1,5 +1,6 @@
 package io.mirach.ops.csi.controller;
 
+import io.grpc.Status;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.PlatformClient;
 import io.mirach.admin.VolumeSettings;
@@ -7,6 +8,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOptions;
 import io.mirach.ops.csi.rpc.Patience;
+import io.mirach.ops.csi.rpc.Rpc;
 import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +26,7 @@ final class UsedVolumes {
 
     private UsedVolumes() {}
 
-    /** Also true if the cluster cannot tell in time. */
+    /** Fails if the cluster cannot tell in time, since Kubernetes keeps the answer. */
     static boolean isUsed(AdminClient client, String name, Patience patience)
             throws InterruptedException {
         return patience.until(
@@ -33,7 +35,11 @@ final class UsedVolumes {
                             tagIfWritten(client, volume);
                             return isUsed(client, volume);
                         })
-                .orElse(true);
+                .orElseThrow(
+                        () ->
+                                Rpc.failure(
+                                        Status.UNAVAILABLE,
+                                        "the blocks of volume " + name + " are not counted yet"));
     }
 
     /** Empty while its blocks are not counted. */

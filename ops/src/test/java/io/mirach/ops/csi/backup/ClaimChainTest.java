@@ -23,25 +23,31 @@ class ClaimChainTest {
         return new ClaimChain(claim, volume, UUID.randomUUID(), 1, 1, begunAtMs, begunAtMs + 50);
     }
 
-    private static String volumeOf(String claim, String volume, Long atMs) {
+    private static String volumeOf(String claim, String volume, boolean allKnown) {
         return ClaimChain.volumeOf(
-                CHAINS, Claim.parse(claim), Optional.ofNullable(volume), Optional.ofNullable(atMs));
+                CHAINS, Claim.parse(claim), Optional.ofNullable(volume), allKnown);
     }
 
     @Test
     void aClaimThatWasCreatedAgainNeedsAChoice() {
-        assertThatThrownBy(() -> volumeOf("shop/data", null, null))
+        assertThatThrownBy(() -> volumeOf("shop/data", null, true))
                 .hasMessageContainingAll("several volumes", "first", "empty");
-        assertThat(volumeOf("shop/data", "first", null)).isEqualTo("first");
-        assertThat(volumeOf("shop/data", null, 299L)).isEqualTo("first");
-        assertThat(volumeOf("test/data", null, null)).isEqualTo("other");
+        assertThat(volumeOf("shop/data", "first", true)).isEqualTo("first");
+        assertThat(volumeOf("test/data", null, true)).isEqualTo("other");
+    }
+
+    @Test
+    void aChainThatCannotBeReadNeedsAChoice() {
+        assertThatThrownBy(() -> volumeOf("test/data", null, false))
+                .hasMessageContaining("cannot be read");
+        assertThat(volumeOf("test/data", "other", false)).isEqualTo("other");
     }
 
     @Test
     void anotherClaimsVolumeIsNeverTaken() {
-        assertThatThrownBy(() -> volumeOf("shop/data", "other", null))
+        assertThatThrownBy(() -> volumeOf("shop/data", "other", true))
                 .hasMessageContaining("no such backup");
-        assertThatThrownBy(() -> volumeOf("shop/dat", null, null))
+        assertThatThrownBy(() -> volumeOf("shop/dat", null, true))
                 .hasMessageContaining("no such backup");
     }
 

@@ -65,6 +65,11 @@ public final class DiskAdmin {
                     .withRemedy("start it, and repeat this");
         }
         AdminClient client = leader.clientOf(node.httpAddress());
+        // Without DNS, its last known address may have gone to another node.
+        if (!client.node().name().equals(name)) {
+            throw new MirachException(
+                    ErrorCode.UNREACHABLE, "another node answers at " + node.httpAddress());
+        }
         if (leader.isDryRun()) {
             client.calls().dryRun(List.of(ClusterCalls.prepareDisk(request)));
         }
