@@ -79,7 +79,8 @@ final class ClusterBootstrap {
         }
         if (uninitialised) {
             throw new MirachException(ErrorCode.NOT_INITIALISED, detail)
-                    .withRemedy("run 'mirach cluster init' first");
+                    .withRemedy(
+                            "form the cluster first; 'mirach status' on its first node says what is missing");
         }
         throw new MirachException(ErrorCode.UNREACHABLE, "no endpoint answers: " + detail)
                 .withRemedy("check the endpoints, and that the nodes run");

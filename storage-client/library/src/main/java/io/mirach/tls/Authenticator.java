@@ -138,7 +138,7 @@ public final class Authenticator {
                             ErrorCode.UNAUTHENTICATED,
                             "this node has a state-dir, and waits to join a closed cluster")
                     .withRemedy(
-                            "on it, as root: 'mirach cluster init' or 'mirach node join CODE'; see docs/nodes.md");
+                            "on it, as root: 'mirach setup' or 'mirach join TOKEN'; see docs/setup.md");
         }
         return new MirachException(
                         ErrorCode.UNAUTHENTICATED,

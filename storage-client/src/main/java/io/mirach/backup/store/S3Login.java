@@ -18,7 +18,19 @@ public record S3Login(String accessKey, String secretKey, Optional<String> sessi
     public static S3Login parse(String text, String source) {
         Map<String, String> values = new HashMap<>();
         for (MatchResult line : LINE.matcher(text).results().toList()) {
-            if (values.put(line.group(1).toUpperCase(Locale.ROOT), line.group(3)) != null) {
+            String name = line.group(1).toUpperCase(Locale.ROOT);
+            if (name.matches("AWS_ACCESS_KEY_ID|AWS_SESSION_TOKEN")
+                    && !line.group(3).matches("[!-~]*")) {
+                throw new MirachException(
+                                ErrorCode.STORE_FAILED,
+                                "line %d of %s has a space or a special character in the value of %s"
+                                        .formatted(
+                                                text.substring(0, line.end()).lines().count(),
+                                                source,
+                                                line.group(1)))
+                        .withRemedy("put only the value there, and a comment on a line of its own");
+            }
+            if (values.put(name, line.group(3)) != null) {
                 throw new MirachException(
                                 ErrorCode.STORE_FAILED, source + " has " + line.group(1) + " twice")
                         .withRemedy("keep only one profile in it");

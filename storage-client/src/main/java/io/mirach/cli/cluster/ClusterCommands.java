@@ -222,7 +222,8 @@ public final class ClusterCommands {
         @Override
         protected void print(ClusterView cluster, PrintWriter out) {
             if (!cluster.initialised()) {
-                out.println("uninitialised; form a cluster with 'mirach cluster init'");
+                out.println(
+                        "uninitialised; create a cluster with 'mirach setup', or join one with 'mirach join TOKEN'");
                 return;
             }
             out.println("cluster      " + cluster.clusterId().map(UUID::toString).orElse("-"));

@@ -107,7 +107,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
         String down =
                 status.nodes().stream()
                         .filter(n -> n.state() == NodeSummary.State.DOWN)
-                        .map(n -> n.name() + " (seen " + seen(n.lastSeenMs()) + ")")
+                        .map(n -> n.name() + " (" + seen(n.lastSeenMs()) + ")")
                         .collect(Collectors.joining(", "));
         long up = status.nodes().stream().filter(n -> n.state() == NodeSummary.State.UP).count();
         out.println("services");
@@ -138,7 +138,9 @@ public final class StatusCommand extends ReadCommand<StatusView> {
     }
 
     private static String seen(long lastSeenMs) {
-        return lastSeenMs < 0 ? "never" : Wording.age(lastSeenMs) + " ago";
+        return lastSeenMs < 0
+                ? "not seen since the metadata leader changed"
+                : "seen " + Wording.age(lastSeenMs) + " ago";
     }
 
     private static String gateways(List<GatewayView> gateways) {

@@ -194,10 +194,15 @@ final class HealthReport {
     }
 
     static String startCommand(NodeSummary node) {
-        return node.labels()
-                .getOrDefault(
-                        NodeSummary.START_COMMAND_LABEL,
-                        "on that machine: mirach node start --config FILE");
+        String command =
+                node.labels()
+                        .getOrDefault(
+                                NodeSummary.START_COMMAND_LABEL,
+                                "on that machine: mirach node start --config FILE");
+        // Other commands, such as that of 'mirach dev', name the node themselves.
+        return command.startsWith("systemctl start ")
+                ? "on " + node.name() + ": " + command
+                : command;
     }
 
     private void judgeRoom(DfView.Row row) {

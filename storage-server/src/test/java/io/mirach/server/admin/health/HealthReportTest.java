@@ -27,6 +27,8 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What `status` says is wrong: one line per trouble and node, however many groups it meets. */
 class HealthReportTest extends HeardCluster {
@@ -213,8 +215,12 @@ class HealthReportTest extends HeardCluster {
                 .isEqualTo("on that machine: mirach node start --config FILE");
     }
 
-    @Test
-    void theRemedyIsTheCommandThatTheNodeNames() {
+    @ParameterizedTest
+    @CsvSource({
+        "mirach dev node start 2, mirach dev node start 2",
+        "systemctl start mirach-node, on node-2: systemctl start mirach-node"
+    })
+    void theRemedyIsTheCommandThatTheNodeNames(String label, String remedy) {
         StorageNode plain = node(2);
         state =
                 MetaTransition.apply(
@@ -227,13 +233,11 @@ class HealthReportTest extends HeardCluster {
                                                 plain.httpAddress(),
                                                 plain.zone(),
                                                 plain.rack(),
-                                                Map.of(
-                                                        NodeSummary.START_COMMAND_LABEL,
-                                                        "mirach dev node start 2"))))
+                                                Map.of(NodeSummary.START_COMMAND_LABEL, label))))
                         .next();
         heard(1, 0, false);
         heard(3, 0, false);
-        assertThat(status().reasons().get(0).remedy()).isEqualTo("mirach dev node start 2");
+        assertThat(status().reasons().get(0).remedy()).isEqualTo(remedy);
     }
 
     @Test
