@@ -19,7 +19,7 @@ final class CommandList implements IHelpSectionRenderer {
 
     private static List<Task> tasks() {
         return List.of(
-                new Task("Set up", "setup join doctor dev"),
+                new Task("Set up", "setup join reset doctor dev"),
                 new Task("Manage volumes", "volume snapshot trash project"),
                 new Task("Connect hosts", "attach detach map unmap attachment gateway csi"),
                 new Task("Back up and recover", "backup backup-store key standby"),

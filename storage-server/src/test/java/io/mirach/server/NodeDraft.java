@@ -6,12 +6,15 @@ import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.config.NodeConfig.Replication;
 import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.server.store.StoreConfig;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
 /** The parts of a node's configuration that tests change. */
 public final class NodeDraft {
+    public String name;
+    public List<Path> dataDirs;
     public NodeAddress nativeAddress;
     public NodeAddress httpAddress;
     public NodeAddress raftAddress;
@@ -25,6 +28,8 @@ public final class NodeDraft {
 
     public static NodeConfig edited(NodeConfig config, Consumer<NodeDraft> change) {
         NodeDraft draft = new NodeDraft();
+        draft.name = config.name();
+        draft.dataDirs = config.dataDirs();
         draft.nativeAddress = config.nativeAddress();
         draft.httpAddress = config.httpAddress();
         draft.raftAddress = config.raftAddress();
@@ -35,8 +40,8 @@ public final class NodeDraft {
         draft.security = config.security();
         change.accept(draft);
         return new NodeConfig(
-                config.name(),
-                config.dataDirs(),
+                draft.name,
+                draft.dataDirs,
                 draft.nativeAddress,
                 draft.httpAddress,
                 draft.raftAddress,

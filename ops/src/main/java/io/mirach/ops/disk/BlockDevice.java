@@ -7,10 +7,15 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +32,10 @@ record BlockDevice(Path file, Path sys, long sizeBytes, String sequence) {
     private static final int SIGNATURE_BYTES = 5 << 20;
     // This also protects boot loaders' partitions, which have no signature.
     private static final long MIN_BYTES = 256L << 20;
+    private static final int LEAST_SAMPLES = 512;
+    private static final int SAMPLE_BYTES = 16 << 10;
+    // How the model of an NVMe/TCP disk from a gateway begins.
+    private static final String VOLUME_MODEL = "Mirach ";
     private static final Set<String> PARTITION_TABLES = Set.of("dos", "gpt", "PMBR");
 
     /**
@@ -94,9 +103,68 @@ record BlockDevice(Path file, Path sys, long sizeBytes, String sequence) {
         }
     }
 
-    void requireUnused() {
-        String name = NodeHost.parent(wholeDisk(sys)).relativize(sys).toString();
-        List<String> users = new DiskUsers(new Machine(Path.of("/")), name).all();
+    /** Such as {@code /dev/sdb (4 TiB, model X, serial number Y)}. */
+    String described() {
+        Path disk = wholeDisk(sys);
+        StringJoiner facts = new StringJoiner(", ", file + " (", ")");
+        facts.add(ByteSize.format(sizeBytes));
+        label(disk, "device/model").ifPresent(model -> facts.add("model " + model));
+        label(disk, "device/serial")
+                .or(() -> label(disk, "serial"))
+                .or(() -> label(disk, "device/vpd_pg80"))
+                .ifPresent(serial -> facts.add("serial number " + serial));
+        return facts.toString();
+    }
+
+    /** Drivers differ in which of these files they have, and some fail to read them. */
+    private static Optional<String> label(Path disk, String name) {
+        try {
+            String text = Files.readString(disk.resolve(name), StandardCharsets.ISO_8859_1);
+            // A SCSI page has a header of four bytes.
+            return Optional.of(name.contains("vpd_") ? text.replaceFirst("(?s)^.{4}", "") : text)
+                    .map(raw -> raw.replaceAll("[^ -~]", "").strip())
+                    .filter(clean -> !clean.isEmpty());
+        } catch (IOException unknown) {
+            return Optional.empty();
+        }
+    }
+
+    /** A node that stored its data on a volume would wait for itself. */
+    void requireNoVolume() throws IOException {
+        if (isOnVolume(sys)) {
+            throw unfit("is a mapped Mirach volume, or is stored on one");
+        }
+    }
+
+    private static boolean isOnVolume(Path sys) throws IOException {
+        Path disk = wholeDisk(sys);
+        for (Path below : entries(disk.resolve("slaves"))) {
+            if (isOnVolume(below.toRealPath())) {
+                return true;
+            }
+        }
+        return label(disk, "device/model").orElse("").startsWith(VOLUME_MODEL);
+    }
+
+    private static List<Path> entries(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.toList();
+        }
+    }
+
+    private List<Path> partitions() throws IOException {
+        return entries(sys).stream().filter(BlockDevice::isPartition).toList();
+    }
+
+    void requireUnused() throws IOException {
+        Set<String> users = new LinkedHashSet<>();
+        for (Path part : Stream.concat(Stream.of(sys), partitions().stream()).toList()) {
+            String name = NodeHost.parent(wholeDisk(sys)).relativize(part).toString();
+            users.addAll(new DiskUsers(new Machine(Path.of("/")), name).all());
+        }
         if (!users.isEmpty()) {
             throw new MirachException(
                             ErrorCode.CONFLICT, file + " is in use: " + String.join("; ", users))
@@ -105,18 +173,21 @@ record BlockDevice(Path file, Path sys, long sizeBytes, String sequence) {
         }
     }
 
-    /** Fails unless the device may be formatted. */
-    void requireBlank(NodeHost host) throws IOException, InterruptedException {
-        requireUnused();
+    /** What other programs would recognize on it, worded to follow "has". */
+    Optional<String> structure(NodeHost host) throws IOException, InterruptedException {
         List<String> found = signatures(host).stream().map(Signature::type).toList();
         if (!found.isEmpty()) {
-            throw notBlank("the signature of " + String.join(" and ", found));
+            return Optional.of("the signature of " + String.join(" and ", found));
         }
-        try (Stream<Path> entries = Files.list(sys)) {
-            if (entries.anyMatch(BlockDevice::isPartition)) {
-                throw notBlank("partitions");
-            }
-        }
+        return partitions().isEmpty() ? Optional.empty() : Optional.of("partitions");
+    }
+
+    /**
+     * What formatting would destroy, worded to follow "has"; empty if the device is blank. Fails if
+     * it cannot be formatted at all.
+     */
+    Optional<String> content(NodeHost host) throws IOException, InterruptedException {
+        requireUnused();
         if (isPartition(sys)) {
             requireOnlyPartitionsOnDisk(host);
         }
@@ -126,6 +197,37 @@ record BlockDevice(Path file, Path sys, long sizeBytes, String sequence) {
         if (sizeBytes < MIN_BYTES) {
             throw unfit("is too small: it has " + ByteSize.format(sizeBytes));
         }
+        Optional<String> structure = structure(host);
+        return structure.isPresent() || isErased()
+                ? structure
+                : Optional.of("data of an unknown kind");
+    }
+
+    /**
+     * Images such as qcow2, databases and plain dm-crypt have no signature that libblkid knows.
+     * Reading all of a large disk would take hours, so this reads both ends and samples between.
+     */
+    private boolean isErased() throws IOException {
+        try (RandomAccessFile device = new RandomAccessFile(file.toFile(), "r")) {
+            boolean erased =
+                    isErased(device, 0, SIGNATURE_BYTES)
+                            && isErased(device, sizeBytes - SIGNATURE_BYTES, SIGNATURE_BYTES);
+            long stepBytes = Long.highestOneBit(sizeBytes / LEAST_SAMPLES);
+            for (long at = stepBytes; erased && at + SAMPLE_BYTES <= sizeBytes; at += stepBytes) {
+                erased = isErased(device, at, SAMPLE_BYTES);
+            }
+            return erased;
+        }
+    }
+
+    private static boolean isErased(RandomAccessFile device, long offset, int length)
+            throws IOException {
+        byte[] bytes = new byte[length];
+        device.seek(offset);
+        device.readFully(bytes);
+        // NVMe lets a device return ones for blocks that were never written.
+        return (bytes[0] == 0 || bytes[0] == -1)
+                && Arrays.equals(bytes, 0, length - 1, bytes, 1, length);
     }
 
     /**
@@ -147,14 +249,6 @@ record BlockDevice(Path file, Path sys, long sizeBytes, String sequence) {
                         .withRemedy("name another device; 'lsblk -fp' lists them");
             }
         }
-    }
-
-    private MirachException notBlank(String content) {
-        return new MirachException(
-                        ErrorCode.CONFLICT,
-                        file + " has " + content + ", and Mirach formats only blank devices")
-                .withRemedy(
-                        "check the name with 'lsblk -fp'; if you are sure that nobody needs its data, erase it with 'wipefs -a'");
     }
 
     private MirachException unfit(String why) {

@@ -1,6 +1,5 @@
 package io.mirach.ops.disk;
 
-import io.mirach.cli.ByteSize;
 import io.mirach.model.Printable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Turns block devices and directories into data dirs: first {@link #check}, then {@link #prepare}.
@@ -30,29 +30,55 @@ public final class DiskPreparation {
     /**
      * Fails if any of the disks cannot be used. Changes nothing.
      *
-     * @param disks blank devices, empty or new directories, or disks that were prepared before
+     * @param disks blank devices, empty or new directories, or data disks of one node. The caller
+     *     decides by the {@link #owners} whether that is the right node.
+     * @param wipe whether to format all devices that this machine does not use, whatever they hold
      */
-    public static DiskPreparation check(NodeHost host, List<Path> disks)
+    public static DiskPreparation check(NodeHost host, List<Path> disks, boolean wipe)
             throws InterruptedException {
         DiskPreparation plan = new DiskPreparation(host);
         for (Path path : disks) {
             try {
-                plan.add(path);
+                plan.add(path, wipe);
             } catch (IOException e) {
                 throw cannot("check " + path, e);
             }
         }
+        DiskOwner.requireOneNode(plan.owners());
         return plan;
     }
 
-    private void add(Path path) throws IOException, InterruptedException {
+    public static boolean isDevice(Path path) {
+        try {
+            return BlockDevice.isAt(path);
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+
+    /** What {@link #check} finds on a device, as a sentence. Fails as that does. */
+    public static String describeDevice(NodeHost host, Path path) throws InterruptedException {
+        try {
+            PlannedDevice planned = PlannedDevice.check(host, path, List.of(), false);
+            return planned.device().described()
+                    + (planned.action() == PlannedDevice.Action.FORMAT
+                            ? " is blank and unused"
+                            : planned.owner()
+                                    .map(owner -> " holds " + owner.content())
+                                    .orElse(" is prepared for " + planned.dataDir()));
+        } catch (IOException e) {
+            throw cannot("check " + path, e);
+        }
+    }
+
+    private void add(Path path, boolean wipe) throws IOException, InterruptedException {
         if (path.toString().isEmpty()) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, "the path of a disk is empty");
         }
         requireNoLinkOf(host.userId(), path);
         PlannedDisk disk =
                 BlockDevice.isAt(path)
-                        ? PlannedDevice.check(host, path, dataDirs())
+                        ? PlannedDevice.check(host, path, dataDirs(), wipe)
                         : PlannedDirectory.check(host, path);
         if (disks.stream().anyMatch(other -> overlap(disk, other))) {
             throw new MirachException(
@@ -95,14 +121,47 @@ public final class DiskPreparation {
         return disks.stream().map(PlannedDisk::dataDir).toList();
     }
 
+    /** Of the disks whose data is kept. */
+    public List<DiskOwner> owners() {
+        return disks.stream().flatMap(disk -> disk.owner().stream()).toList();
+    }
+
+    /** Of those among them that are devices which this machine does not use yet. */
+    public List<DiskOwner> adopted() {
+        return devices(PlannedDevice.Action.ADOPT).flatMap(disk -> disk.owner().stream()).toList();
+    }
+
+    private Stream<PlannedDevice> devices(PlannedDevice.Action action) {
+        return disks.stream()
+                .filter(PlannedDevice.class::isInstance)
+                .map(PlannedDevice.class::cast)
+                .filter(device -> device.action() == action);
+    }
+
+    /**
+     * The ids of the clusters whose data the formatting erases. The user must type them, also with
+     * {@code --yes}: a script that installs machines must not erase a node's disk.
+     */
+    public Optional<String> erasedClusters() {
+        return devices(PlannedDevice.Action.FORMAT)
+                .flatMap(device -> device.found().stream())
+                .map(owner -> owner.clusterId().toString())
+                .distinct()
+                .reduce((one, next) -> one + " " + next);
+    }
+
     private static Optional<String> formatting(PlannedDisk disk) {
-        return disk instanceof PlannedDevice planned && planned.blank()
+        return disk instanceof PlannedDevice planned
+                        && planned.action() == PlannedDevice.Action.FORMAT
                 ? Optional.of(
-                        "%s (%s) with ext4 for %s"
-                                .formatted(
-                                        planned.device().file(),
-                                        ByteSize.format(planned.device().sizeBytes()),
-                                        planned.dataDir()))
+                        planned.device().described()
+                                + planned.found()
+                                        .map(DiskOwner::content)
+                                        .or(planned::erased)
+                                        .map(content -> ", which has " + content + ",")
+                                        .orElse("")
+                                + " with ext4 for "
+                                + planned.dataDir())
                 : Optional.empty();
     }
 
@@ -135,6 +194,9 @@ public final class DiskPreparation {
                 formatting(disk)
                         .ifPresent(
                                 device -> progress.println(Printable.line("formatting " + device)));
+                disk.owner()
+                        .filter(adopted()::contains)
+                        .ifPresent(own -> progress.println(own.described() + "; keeping it"));
                 progress.flush();
                 disk.prepare(host);
             }

@@ -3,6 +3,7 @@ package io.mirach.ops.disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -16,16 +17,25 @@ record Mount(String source, Path point) {
     }
 
     static boolean isActiveAt(Path point) throws IOException {
+        return activeAt(point).isPresent();
+    }
+
+    /** The topmost one. */
+    static Optional<Mount> activeAt(Path point) throws IOException {
         return read(Path.of("/proc/self/mounts")).stream()
-                .anyMatch(mount -> mount.point.equals(point));
+                .filter(mount -> mount.point.equals(point))
+                .reduce((below, above) -> above);
     }
 
     private static List<Mount> read(Path table) throws IOException {
-        return NodeHost.lines(table).stream()
-                .map(line -> line.strip().split("\\s+", -1))
-                .filter(fields -> fields.length > 1 && !fields[0].startsWith("#"))
-                .map(fields -> new Mount(fields[0], Path.of(unescaped(fields[1]))))
-                .toList();
+        return NodeHost.lines(table).stream().flatMap(line -> parse(line).stream()).toList();
+    }
+
+    static Optional<Mount> parse(String line) {
+        String[] fields = line.strip().split("\\s+", -1);
+        return fields.length > 1 && !fields[0].startsWith("#")
+                ? Optional.of(new Mount(fields[0], Path.of(unescaped(fields[1]))))
+                : Optional.empty();
     }
 
     private static String unescaped(String field) {

@@ -16,7 +16,10 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The system files and programs of a node's machine. Every method blocks. */
@@ -83,17 +86,26 @@ public class NodeHost {
                                                 "install the packages e2fsprogs, mount and util-linux"));
     }
 
-    /** Fails if the path, which has no links, is on a file system that is not mounted now. */
-    public final void requireMounted(Path path) throws IOException {
+    /** The mount point that fstab has for a path without links, if it is not mounted now. */
+    public final Optional<Path> unmountedAbove(Path path) throws IOException {
         for (Mount mount : Mount.atBoot(this)) {
             Path point = mount.point();
             if (point.getNameCount() > 0 && path.startsWith(point) && !Mount.isActiveAt(point)) {
-                throw new MirachException(
-                                ErrorCode.CONFLICT,
-                                point
-                                        + " is listed in /etc/fstab but is not mounted, so the data would go to another disk")
-                        .withRemedy("mount it, then run this command again");
+                return Optional.of(point);
             }
+        }
+        return Optional.empty();
+    }
+
+    /** Fails if the path, which has no links, is on a file system that is not mounted now. */
+    public final void requireMounted(Path path) throws IOException {
+        Optional<Path> point = unmountedAbove(path);
+        if (point.isPresent()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            point.get()
+                                    + " is listed in /etc/fstab but is not mounted, so the data would go to another disk")
+                    .withRemedy("mount it, then run this command again");
         }
     }
 
@@ -103,6 +115,32 @@ public class NodeHost {
         if (!Files.getAttribute(directory, "unix:uid").equals(id)) {
             Files.setAttribute(directory, "unix:uid", id, LinkOption.NOFOLLOW_LINKS);
             DurableFiles.sync(directory);
+        }
+    }
+
+    /**
+     * Hands over the files of a data dir from a system with other user ids. Other users' files stay
+     * theirs, and no link is followed.
+     */
+    final void giveDataToNode(Path directory) throws IOException, InterruptedException {
+        if (DiskOwner.ofDirectory(directory).isEmpty() || !isRoot()) {
+            return;
+        }
+        String identity = directory.resolve(DiskOwner.FILE).toString();
+        String before = String.valueOf(Files.getAttribute(Path.of(identity), "unix:uid"));
+        if (!before.equals(String.valueOf(userId()))) {
+            String owner = userId() + ":" + run("id", "-g", "--", user);
+            run(
+                    "sh",
+                    "-c",
+                    "find \"$0\" -xdev -uid \"$1\" ! -samefile \"$2\" -exec chown -h \"$3\" {} +",
+                    directory.toString(),
+                    before,
+                    identity,
+                    owner);
+            // Last, so that an interrupted run is repeated.
+            run("chown", "-h", owner, identity);
+            run("sync", "--file-system", identity);
         }
     }
 
@@ -144,6 +182,18 @@ public class NodeHost {
         boolean complete = old.length == 0 || old[old.length - 1] == '\n';
         byte[] added = ((complete ? "" : "\n") + line + "\n").getBytes(StandardCharsets.UTF_8);
         replace(file, ByteBuffer.allocate(old.length + added.length).put(old).put(added).array());
+    }
+
+    /** Removes lines atomically. The other lines keep their bytes. */
+    final void removeLines(Path file, Predicate<String> unwanted) throws IOException {
+        String old = new String(bytes(file), StandardCharsets.ISO_8859_1);
+        String kept =
+                Stream.of(old.split("(?<=\n)", -1))
+                        .filter(unwanted.negate())
+                        .collect(Collectors.joining());
+        if (!kept.equals(old)) {
+            replace(file, kept.getBytes(StandardCharsets.ISO_8859_1));
+        }
     }
 
     /** Replaces a file atomically and durably. It keeps its owner and mode. */

@@ -14,17 +14,32 @@ import java.util.stream.Stream;
  * A block device, and where it will be mounted.
  *
  * <p>The UUID of its file system is recorded beside the mount point before the device is formatted.
- * That record distinguishes an interrupted preparation from a foreign file system. An interrupted
- * mkfs leaves a blank device, because it writes the superblock last.
+ * That record distinguishes an interrupted preparation from a foreign file system. A data disk
+ * without a record, as after a new installation of the system, is adopted with its data.
  *
- * @param blank whether it still has to be formatted
+ * @param erased what formatting destroys, worded to follow "has"; empty if the device is blank
+ * @param found whose data it holds now
  */
-record PlannedDevice(BlockDevice device, Path dataDir, String uuid, boolean blank)
+record PlannedDevice(
+        BlockDevice device,
+        Path dataDir,
+        String uuid,
+        Action action,
+        Optional<String> erased,
+        Optional<DiskOwner> found)
         implements PlannedDisk {
+    /** What happens to its content. */
+    enum Action {
+        FORMAT,
+        /** It has a node's data, and this machine does not use it yet. */
+        ADOPT,
+        /** This machine uses it, or has begun to prepare it. */
+        KEEP
+    }
+
     // Not below /var/lib/mirach: the node's user could replace a mount point there by a link, or
     // create a deleted one on the system disk.
     static final String MOUNT_POINTS = "/srv/mirach";
-    private static final String RECORD = ".uuid";
     private static final String OPTIONS = "noatime,nodev,nosuid,noexec,errors=remount-ro";
     // With nofail alone, systemd would unmount the disk without stopping the node first.
     private static final String BOOT_OPTIONS =
@@ -32,8 +47,9 @@ record PlannedDevice(BlockDevice device, Path dataDir, String uuid, boolean blan
 
     /**
      * @param taken the data dirs of the other disks in the same plan
+     * @param wipe whether to format it whatever it holds, unless this machine uses it
      */
-    static PlannedDevice check(NodeHost host, Path given, List<Path> taken)
+    static PlannedDevice check(NodeHost host, Path given, List<Path> taken, boolean wipe)
             throws IOException, InterruptedException {
         if (!NodeHost.isRoot()) {
             throw new MirachException(
@@ -51,18 +67,66 @@ record PlannedDevice(BlockDevice device, Path dataDir, String uuid, boolean blan
                     .withRemedy("format and mount the device yourself, and name its mount point");
         }
         BlockDevice device = BlockDevice.at(given);
+        device.requireNoVolume();
         List<BlockDevice.Signature> signatures = device.signatures(host);
+        Optional<DiskOwner> found = Optional.empty();
         if (signatures.size() == 1 && signatures.get(0).type().equals("ext4")) {
             String uuid = signatures.get(0).uuid();
-            Optional<Path> point = recordedPoint(points, uuid);
-            if (point.isPresent()) {
-                requireMountable(device, point.get());
-                return new PlannedDevice(device, point.get(), uuid, false);
+            PreparedDevices prepared = new PreparedDevices(host);
+            Optional<Path> point = prepared.pointOf(uuid);
+            boolean mounted = point.isPresent() && device.holds(point.get());
+            found =
+                    mounted
+                            ? DiskOwner.ofDirectory(point.orElseThrow())
+                            : DiskOwner.ofDevice(host, device.file());
+            boolean keep = point.isPresent() && (found.isEmpty() || prepared.isListed(point.get()));
+            if (keep || (found.isPresent() && !wipe && isUuid(uuid))) {
+                Path dataDir = point.isPresent() ? point.get() : freePoint(host, taken);
+                requireMountable(device, dataDir);
+                return new PlannedDevice(
+                        device,
+                        dataDir,
+                        uuid,
+                        keep ? Action.KEEP : Action.ADOPT,
+                        Optional.empty(),
+                        found);
             }
         }
-        device.requireBlank(host);
+        Optional<String> content = device.content(host);
+        if (content.isPresent() && !wipe) {
+            throw notBlank(device, content.get());
+        }
         return new PlannedDevice(
-                device, freePoint(host, taken), UUID.randomUUID().toString(), true);
+                device,
+                freePoint(host, taken),
+                UUID.randomUUID().toString(),
+                Action.FORMAT,
+                content,
+                found);
+    }
+
+    private static boolean isUuid(String text) {
+        return text.matches("[0-9a-f-]{36}");
+    }
+
+    private static MirachException notBlank(BlockDevice device, String content) {
+        String instead = "check the name with 'lsblk -fp'";
+        if (content.contains("crypto_LUKS")) {
+            instead =
+                    "to use an encrypted disk, unlock it with 'cryptsetup open', and name its device in /dev/mapper";
+        } else if (content.matches(".* (ext4|xfs)")) {
+            instead +=
+                    ". To use a data disk that you formatted yourself, mount it and name its directory";
+        }
+        return new MirachException(
+                        ErrorCode.CONFLICT,
+                        device.described() + " has " + content + ", so it is not blank")
+                .withRemedy(instead + ". If you are sure that nobody needs its data, add --wipe");
+    }
+
+    @Override
+    public Optional<DiskOwner> owner() {
+        return found.filter(kept -> action != Action.FORMAT);
     }
 
     private static void requireMountable(BlockDevice device, Path point) throws IOException {
@@ -80,23 +144,6 @@ record PlannedDevice(BlockDevice device, Path dataDir, String uuid, boolean blan
         }
     }
 
-    private static Path recordOf(Path point) {
-        return Path.of(point + RECORD);
-    }
-
-    private static Optional<Path> recordedPoint(Path points, String uuid) throws IOException {
-        if (Files.exists(points)) {
-            try (Stream<Path> entries = Files.list(points)) {
-                for (Path point : entries.toList()) {
-                    if (NodeHost.lines(recordOf(point)).contains(uuid)) {
-                        return Optional.of(point);
-                    }
-                }
-            }
-        }
-        return Optional.empty();
-    }
-
     /** Never reuses a path: late writes to a disk that hung would reach its successor. */
     private static Path freePoint(NodeHost host, List<Path> taken) throws IOException {
         List<Path> listed = Mount.atBoot(host).stream().map(Mount::point).toList();
@@ -109,15 +156,18 @@ record PlannedDevice(BlockDevice device, Path dataDir, String uuid, boolean blan
     }
 
     private static boolean isFree(Path point) {
-        return !Files.exists(point) && !Files.exists(recordOf(point));
+        return !Files.exists(point) && !Files.exists(PreparedDevices.recordOf(point));
     }
 
     @Override
     public void prepare(NodeHost host) throws IOException, InterruptedException {
-        if (blank) {
+        if (action == Action.FORMAT) {
             format(host);
+        } else {
+            requireUnchanged();
+            record(host);
         }
-        if (Mount.atBoot(host).stream().noneMatch(mount -> mount.point().equals(dataDir))) {
+        if (!new PreparedDevices(host).isListed(dataDir)) {
             host.append(
                     host.file(Mount.FSTAB),
                     "UUID=%s %s ext4 %s,%s 0 2".formatted(uuid, dataDir, OPTIONS, BOOT_OPTIONS));
@@ -137,20 +187,52 @@ record PlannedDevice(BlockDevice device, Path dataDir, String uuid, boolean blan
                     device.file().toString(),
                     dataDir.toString());
         }
+        host.giveDataToNode(dataDir);
         new Sandbox(host).allow(host.file(MOUNT_POINTS));
     }
 
-    private void format(NodeHost host) throws IOException, InterruptedException {
-        // The confirmation may have taken hours.
-        if (!BlockDevice.at(device.file()).equals(device) || !isFree(dataDir)) {
-            throw new MirachException(
-                            ErrorCode.CONFLICT,
-                            device.file() + " or " + dataDir + " has changed since it was checked")
-                    .withRemedy("run this command again");
+    /** The confirmation may have taken hours. */
+    private void requireUnchanged() throws IOException {
+        if (!BlockDevice.at(device.file()).equals(device)
+                || !NodeHost.lines(PreparedDevices.recordOf(dataDir)).stream()
+                        .allMatch(uuid::equals)) {
+            throw changed();
         }
-        device.requireBlank(host);
+    }
+
+    private MirachException changed() {
+        return new MirachException(
+                        ErrorCode.CONFLICT,
+                        device.file() + " or " + dataDir + " has changed since it was checked")
+                .withRemedy("run this command again");
+    }
+
+    private void record(NodeHost host) throws IOException {
         NodeHost.createDirectory(dataDir);
-        host.append(recordOf(dataDir), uuid);
+        if (!Files.exists(PreparedDevices.recordOf(dataDir))) {
+            host.append(PreparedDevices.recordOf(dataDir), uuid);
+        }
+    }
+
+    private void format(NodeHost host) throws IOException, InterruptedException {
+        requireUnchanged();
+        Optional<String> content = device.content(host);
+        if (content.isPresent() && erased.isEmpty()) {
+            throw notBlank(device, content.get());
+        }
+        if (!isFree(dataDir)
+                || !content.equals(erased)
+                || (erased.isPresent() && !DiskOwner.ofDevice(host, device.file()).equals(found))) {
+            throw changed();
+        }
+        if (erased.isPresent()) {
+            host.run("wipefs", "--all", device.file().toString());
+            Optional<String> left = device.structure(host);
+            if (left.isPresent()) {
+                throw new IOException(device.file() + " still has " + left.get() + " after wipefs");
+            }
+        }
+        record(host);
         // mkfs sets the owner: a chown after the mount could hit the bare mount point.
         String owner = host.userId() + ":" + host.run("id", "-g", "--", host.user());
         // Reserved blocks would take the space that the node frees on a full disk.

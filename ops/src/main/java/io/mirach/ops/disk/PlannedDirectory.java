@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** A directory on a file system that the administrator mounts. Its path has no symbolic links. */
 record PlannedDirectory(Path dataDir) implements PlannedDisk {
@@ -98,9 +99,15 @@ record PlannedDirectory(Path dataDir) implements PlannedDisk {
     }
 
     @Override
+    public Optional<DiskOwner> owner() {
+        return DiskOwner.ofDirectory(dataDir);
+    }
+
+    @Override
     public void prepare(NodeHost host) throws IOException, InterruptedException {
         NodeHost.createDirectory(dataDir);
         new Sandbox(host).allow(dataDir);
+        host.giveDataToNode(dataDir);
         host.giveToNode(dataDir);
     }
 }

@@ -58,13 +58,44 @@ record ServiceConfig(NodeHost host) {
                     flow.find()
                             ? flow.replaceFirst("$0, " + entry)
                             : BLOCK_LIST.matcher(text).replaceFirst("$0$1" + entry);
-            if (!YAML.readTree(edited).equals(wanted)) {
-                return false;
-            }
-            host.replace(host.file(FILE), edited.getBytes(StandardCharsets.UTF_8));
-            return true;
+            return write(text, edited, wanted);
         } catch (IOException notEditable) {
             return false;
         }
+    }
+
+    /** The reverse of {@link #addDataDir}. */
+    boolean removeDataDir(Path dataDir) {
+        try (FileChannel lock = host.openLock()) {
+            lock.lock();
+            String text = Files.readString(host.file(FILE));
+            JsonNode wanted = YAML.readTree(text);
+            if (!(wanted.path("data-dirs") instanceof ArrayNode listed)) {
+                return false;
+            }
+            int before = listed.size();
+            listed.removeIf(entry -> entry.asText().equals(dataDir.toString()));
+            if (listed.size() == before) {
+                return true;
+            }
+            String entry = "[\"']?" + Pattern.quote(dataDir.toString()) + "[\"']?";
+            String edited =
+                    text.replaceFirst(
+                            "(?m)^ *- +%1$s *(#.*)?$\\R?|%1$s *, *|, *%1$s(?= *])".formatted(entry),
+                            "");
+            return !listed.isEmpty() && write(text, edited, wanted);
+        } catch (IOException notEditable) {
+            return false;
+        }
+    }
+
+    /** A generated file stays one, so that setup may still rewrite it. */
+    private boolean write(String before, String edited, JsonNode wanted) throws IOException {
+        if (!YAML.readTree(edited).equals(wanted)) {
+            return false;
+        }
+        String text = GeneratedText.isUnedited(before) ? GeneratedText.renewed(edited) : edited;
+        host.replace(host.file(FILE), text.getBytes(StandardCharsets.UTF_8));
+        return true;
     }
 }

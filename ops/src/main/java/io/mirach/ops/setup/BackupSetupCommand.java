@@ -3,6 +3,7 @@ package io.mirach.ops.setup;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.backup.AddStoreRequest;
 import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.cli.ClusterChoice;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.BackupStore;
@@ -50,7 +51,7 @@ final class BackupSetupCommand implements Callable<Integer> {
             paramLabel = "DIRECTORY",
             required = true,
             description =
-                    "Gets a copy of the encryption key. Keep it off site: without the key, no backup can be restored.")
+                    "Gets a copy of the encryption key. Keep it off site: without the key, no backup can be restored. Keys that are there already, and that the store's backups need, are installed.")
     Path keyCopy = Path.of("");
 
     @Option(
@@ -74,7 +75,7 @@ final class BackupSetupCommand implements Callable<Integer> {
     private void setUp(Machine machine) throws IOException, InterruptedException {
         Service service = new Service(machine, "backup");
         StoreAccess access = StoreAccess.of(service, address);
-        WorkerSetup.refuseHypervisor(machine);
+        WorkerSetup.warnIfHypervisor(machine);
         service.requireInstalled();
         AdminClient admin = new ClusterChoice(machine.context(), Optional.empty()).client();
         BackupClient backups = new BackupClient(admin);
@@ -96,6 +97,7 @@ final class BackupSetupCommand implements Callable<Integer> {
         worker.start();
         machine.tell("the worker tests the store");
         BackupStore added = backups.addStore(store);
+        keys.restoreForStore(storedKeys(backups, store.name()), backups.keys());
         if (!added.writable()) {
             throw new MirachException(
                             ErrorCode.STORE_FAILED,
@@ -117,5 +119,17 @@ final class BackupSetupCommand implements Callable<Integer> {
                 "next: mirach backup schedule VOLUME --to "
                         + store.name()
                         + " --every 1h --keep 7d");
+    }
+
+    private static List<StoredKeyView> storedKeys(BackupClient backups, String store) {
+        try {
+            return backups.storedKeys(store);
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.UNSUPPORTED_VERSION) {
+                throw e;
+            }
+            // A cluster that is being upgraded; a new site has the newest level.
+            return List.of();
+        }
     }
 }

@@ -89,11 +89,7 @@ final class GatewaySetup {
 
     private GatewayConfig generate(ManagedConfig file) throws IOException, InterruptedException {
         if (new Service(machine, "backup").hasJoined()) {
-            throw new MirachException(
-                            ErrorCode.CONFLICT,
-                            "this machine has a backup worker, which can read every volume, so it should not run guests")
-                    .withRemedy(
-                            "use another machine, or configure the gateway by hand: see docs/nodes.md");
+            machine.tell(WorkerSetup.BESIDE_GUESTS);
         }
         JoinCheckView invited;
         try {
@@ -143,7 +139,7 @@ final class GatewaySetup {
                                     + other.get().clusterId()
                                     + ", and knows none of the token's nodes")
                     .withRemedy(
-                            "to start over, see docs/setup.md; if it is the same cluster, run 'mirach gateway join TOKEN'");
+                            "to start over, run 'mirach reset gateway'; if it is the same cluster, run 'mirach gateway join TOKEN'");
         }
         List<NodeAddress> ports = new ArrayList<>();
         for (NbdAddress address : config.listen()) {

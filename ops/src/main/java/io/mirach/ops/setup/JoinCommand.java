@@ -1,12 +1,17 @@
 package io.mirach.ops.setup;
 
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.FoundingView;
+import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.ExitCode;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.JoinCode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -22,7 +27,8 @@ import picocli.CommandLine.Spec;
         name = "join",
         description = {
             "Set up this machine as a node or gateway of a cluster.",
-            "Run it as root. It checks the machine, writes the configuration, starts the service and waits until it is ready. It is safe to run it again."
+            "Run it as root. It checks the machine, writes the configuration, starts the service and waits until it is ready. It is safe to run it again.",
+            "With a token from 'mirach node invite NAME --replace', it brings that node back: disks with its data are kept, and blank ones replace those that are lost."
         },
         sortOptions = false,
         footer = {
@@ -51,7 +57,7 @@ final class JoinCommand implements Callable<Integer> {
     Optional<Path> config = Optional.empty();
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() throws IOException, InterruptedException {
         boolean gateway = text.matches("(?s)\\W*MG1-.*");
         JoinCode token = JoinCode.parse((gateway ? Role.GATEWAY : Role.NODE).kind(), text);
         if (gateway ? options.describeNode() : config.isPresent()) {
@@ -70,6 +76,15 @@ final class JoinCommand implements Callable<Integer> {
             print(new GatewaySetup(machine, token).joinOnly(config.get()));
             return ExitCode.OK.number();
         }
+        ClusterChoice local = new ClusterChoice(machine.context(), Optional.empty()).ofThisNode();
+        if (!gateway && !options.describeNode() && runsByHand(machine, local.socket())) {
+            AdminClient node = local.client();
+            print(
+                    result(
+                            node.node().name(),
+                            new AccessClient(node).joinNode(new NodeJoinRequest(token.text()))));
+            return ExitCode.OK.number();
+        }
         return machine.change(
                 () ->
                         print(
@@ -78,13 +93,26 @@ final class JoinCommand implements Callable<Integer> {
                                         : joinNode(machine, token)));
     }
 
+    /** Such a node only joins, as with {@code mirach node join}. */
+    private static boolean runsByHand(Machine machine, Path socket)
+            throws IOException, InterruptedException {
+        Service service = new Service(machine, "node");
+        return Files.exists(socket)
+                && !(socket.startsWith(service.stateDir()) && service.isInstalled());
+    }
+
     private String joinNode(Machine machine, JoinCode token)
             throws IOException, InterruptedException {
         RunningNode node = new NodeSetup(machine, options).start(Optional.of(token));
         machine.tell("joining the cluster");
         FoundingView view = node.join(token);
+        node.adviseCopy();
+        return result(node.config().name(), view);
+    }
+
+    private static String result(String node, FoundingView view) {
         return "node "
-                + node.config().name()
+                + node
                 + " has joined cluster "
                 + view.clusterId()
                 + (view.missingNodes() == 0

@@ -4,6 +4,7 @@ import io.mirach.admin.backup.AddKeyRequest;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.backup.KeyView;
+import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.backup.key.KeyFiles;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
@@ -16,9 +17,13 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** The worker's key files and their copies. No key file is ever overwritten, on either side. */
 record KeyCopy(Machine machine, KeyFiles originals, KeyFiles copies) {
+    private static final int SAMPLE_BYTES = 32;
+
     /**
      * Fails unless the directory can hold a copy. It is not created, since a missing one may be an
      * unmounted medium.
@@ -66,8 +71,41 @@ record KeyCopy(Machine machine, KeyFiles originals, KeyFiles copies) {
                                     + key.name()
                                     + " of project "
                                     + key.project()
-                                    + ", and there is no copy of it");
+                                    + ", and there is no copy of it, so its backups are unreadable");
                 }
+            }
+        }
+    }
+
+    /**
+     * Gives the worker the keys that other clusters' backups in a store need, as at a new site. It
+     * gets no others: the directory may also have those of other stores.
+     *
+     * @param known the cluster's own keys, among them the shredded ones
+     */
+    void restoreForStore(List<StoredKeyView> chains, List<KeyView> known) throws IOException {
+        Set<String> needed = new TreeSet<>();
+        chains.forEach(chain -> chain.key().ifPresent(needed::add));
+        known.forEach(key -> needed.remove(key.name()));
+        for (String key : needed) {
+            // The name comes from the store.
+            if (!key.matches(KeyFiles.KIND + "-[0-9a-f]{32}")
+                    || Files.exists(originals.fileOf(key))) {
+                continue;
+            }
+            if (Files.exists(copies.fileOf(key))) {
+                // Fails for a file that is no key, which would then never be replaced.
+                copies.wrap(key, new byte[SAMPLE_BYTES]);
+                copyIfMissing(copies, originals, key);
+                machine.tell(
+                        "installed "
+                                + copies.fileOf(key)
+                                + " to read the store's earlier backups; keep that file too");
+            } else {
+                machine.tell(
+                        "warning: the store has earlier backups that are unreadable without "
+                                + copies.fileOf(key)
+                                + "; put that file there, and run this command again");
             }
         }
     }
@@ -91,7 +129,7 @@ record KeyCopy(Machine machine, KeyFiles originals, KeyFiles copies) {
                                             Optional.of(project),
                                             Optional.empty())));
         }
-        for (KeyView key : keys) {
+        for (KeyView key : withoutLost(keys)) {
             if (!key.name().startsWith(KeyFiles.KIND) || key.sample().isEmpty()) {
                 machine.tell(
                         "warning: key "
@@ -108,6 +146,35 @@ record KeyCopy(Machine machine, KeyFiles originals, KeyFiles copies) {
                             + copies.fileOf(key.name())
                             + "; keep it off site, since no backup can be restored without the key");
         }
+    }
+
+    /**
+     * Fails if all are lost. A new key is not made unasked: the medium may just be the wrong one.
+     */
+    List<KeyView> withoutLost(List<KeyView> keys) {
+        List<KeyView> left =
+                keys.stream()
+                        .filter(
+                                key ->
+                                        !key.name().startsWith(KeyFiles.KIND)
+                                                || Files.exists(originals.fileOf(key.name())))
+                        .toList();
+        if (left.isEmpty()) {
+            KeyView lost = keys.get(0);
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_KEY,
+                            "the backups of project "
+                                    + lost.project()
+                                    + " are unreadable without "
+                                    + copies.fileOf(lost.name()))
+                    .withRemedy(
+                            "give --key-copy the directory with that file. If it is lost, make a key for new backups with 'mirach key create --project "
+                                    + lost.project()
+                                    + " --keys "
+                                    + originals.fileOf(lost.name()).getParent()
+                                    + "'. Then run this command again");
+        }
+        return left;
     }
 
     /** Returns the sample as the copy decrypts it. */

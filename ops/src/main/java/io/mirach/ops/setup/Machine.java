@@ -1,11 +1,13 @@
 package io.mirach.ops.setup;
 
 import io.mirach.cli.CliContext;
+import io.mirach.cli.Confirmation;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.OrderlyEnd;
 import io.mirach.cli.Progress;
 import io.mirach.config.HostName;
+import io.mirach.model.Printable;
 import io.mirach.ops.disk.NodeHost;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -57,7 +59,7 @@ record Machine(NodeHost host, CliContext context, PrintWriter err) {
                             .withRemedy("wait until it has finished");
                 }
                 return OrderlyEnd.atOnce(err)
-                        .leaves("run the same command again to finish the setup")
+                        .leaves("run the same command again to finish")
                         .<Integer, IOException>during(
                                 () -> {
                                     work.run();
@@ -77,6 +79,19 @@ record Machine(NodeHost host, CliContext context, PrintWriter err) {
 
     void tell(String line) {
         progress().tell(line);
+    }
+
+    void confirm(String warning, String word) {
+        Confirmation.require(context, err, Printable.line(warning), word);
+    }
+
+    /** For what may destroy a cluster's data. No option answers this. */
+    void confirmById(String warning, String clusterId) {
+        try {
+            confirm(warning, clusterId);
+        } catch (MirachException refused) {
+            throw refused.withRemedy("type the cluster's id; --yes does not replace that");
+        }
     }
 
     /** For a directory that must outlast this machine. Fails if its disk is not mounted. */

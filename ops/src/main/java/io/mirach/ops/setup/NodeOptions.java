@@ -11,11 +11,18 @@ final class NodeOptions {
     @Option(
             names = "--disk",
             paramLabel = "DISK",
-            description = "An unused block device, or an empty directory. Repeat it for each disk.")
+            description =
+                    "A blank block device, an empty directory, or a disk with this node's data. Repeat it for each disk.")
     List<Path> disks = List.of();
 
-    @Option(names = "--yes", description = "Format blank devices without asking.")
+    @Option(names = "--yes", description = "Format devices without asking.")
     boolean yes;
+
+    @Option(
+            names = "--wipe",
+            description =
+                    "Also format devices that are not blank. For a device with a node's data, you must type its cluster's id.")
+    boolean wipe;
 
     @Option(
             names = "--name",
@@ -44,7 +51,8 @@ final class NodeOptions {
     Optional<String> rack = Optional.empty();
 
     boolean describeNode() {
-        return !disks.isEmpty()
+        return wipe
+                || !disks.isEmpty()
                 || Stream.of(name, address, zone, rack).anyMatch(Optional::isPresent);
     }
 

@@ -3,23 +3,31 @@ package io.mirach.ops.setup;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.NodeSummary;
-import io.mirach.cli.Confirmation;
+import io.mirach.admin.access.KnownNode;
 import io.mirach.client.transport.NodeAddress;
-import io.mirach.model.Printable;
+import io.mirach.model.trust.Trust;
+import io.mirach.ops.disk.DiskOwner;
 import io.mirach.ops.disk.DiskPreparation;
+import io.mirach.ops.disk.PreparedDevices;
 import io.mirach.ops.doctor.Doctor;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.config.NodeConfigFile;
+import io.mirach.server.node.dir.NodeDir;
+import io.mirach.server.node.forming.NodeFormation;
 import io.mirach.tls.JoinCode;
+import io.mirach.tls.Keyring;
 import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Prepares this machine's disks, and configures and starts its node. Blocks. */
 final class NodeSetup {
@@ -36,65 +44,242 @@ final class NodeSetup {
         this.service = new Service(machine, "node");
     }
 
+    /**
+     * What a run changes.
+     *
+     * @param text of the new configuration; empty if the file is used as it is
+     * @param dropped the data dirs that the node no longer has
+     */
+    record Plan(
+            NodeConfig config, Optional<String> text, DiskPreparation disks, List<Path> dropped) {}
+
     /** Returns once the node answers at its admin socket. */
     RunningNode start(Optional<JoinCode> token) throws IOException, InterruptedException {
         service.requireInstalled();
-        ManagedConfig file = service.config();
-        boolean kept = file.isKept(service.hasJoined());
-        Optional<NodeConfig> earlier =
-                kept || file.state() == ManagedConfig.State.GENERATED
-                        ? Optional.of(NodeConfigFile.read(file.file()))
-                        : Optional.empty();
-        if (!kept && options.disks.isEmpty()) {
-            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "a node needs at least one disk")
-                    .withRemedy(
-                            "add --disk with an unused block device or an empty directory; 'lsblk -fp' lists the devices");
-        }
-        DiskPreparation disks = DiskPreparation.check(machine.host(), options.disks);
         List<HttpEndpoint> contacts = token.map(JoinCode::endpoints).orElse(List.of());
-        NodeConfig config;
-        if (kept) {
-            config = earlier.orElseThrow();
-            requireMatching(config, disks.dataDirs());
-            machine.tell("using " + file.file() + " as it is");
-            prepare(config, disks, contacts);
-        } else {
-            ObjectNode settings = settings(name(token, earlier), disks.dataDirs(), contacts);
-            config = ManagedConfig.parse(settings, NodeConfigFile::read);
-            prepare(config, disks, contacts);
-            service.write(file.file(), ManagedConfig.text(settings));
+        Plan plan = plan(contacts, token.isPresent() ? check(token.get()) : Optional.empty());
+        Path file = service.config().file();
+        if (plan.text().isEmpty()) {
+            machine.tell("using " + file + " as it is");
+        }
+        prepare(plan.config(), plan.disks(), contacts);
+        release(plan.dropped());
+        if (plan.text().isPresent()) {
+            service.write(file, plan.text().get());
         }
         service.start();
-        RunningNode node = new RunningNode(service, config);
+        RunningNode node = new RunningNode(service, plan.config());
         node.awaitAnswer();
         return node;
     }
 
-    /** Also checks the token, so that no disk is formatted for one that does not work. */
-    private String name(Optional<JoinCode> token, Optional<NodeConfig> earlier) {
-        Optional<String> invited;
-        try {
-            invited =
-                    token.map(code -> Tokens.check(code).grant().name())
-                            .filter(name -> !name.isEmpty());
-        } catch (MirachException e) {
-            if (earlier.isEmpty() || e.code() != ErrorCode.UNAUTHENTICATED) {
-                throw e;
-            }
-            // An interrupted run may have used the token. Joining will tell.
-            return options.name.orElse(earlier.get().name());
+    /**
+     * Checks the options, the disks and the token against each other. Changes nothing.
+     *
+     * @param contacts those of the token; empty on a cluster's first node
+     * @param invited empty unless there is an unused token
+     */
+    Plan plan(List<HttpEndpoint> contacts, Optional<Invited> invited)
+            throws IOException, InterruptedException {
+        ManagedConfig file = service.config();
+        boolean generated = file.state() == ManagedConfig.State.GENERATED;
+        boolean inUse = file.isKept(service.hasJoined());
+        if (!inUse && options.disks.isEmpty()) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "a node needs at least one disk")
+                    .withRemedy(
+                            "add --disk with an unused block device or an empty directory; 'lsblk -fp' lists the devices");
         }
-        if (invited.isPresent() && options.name.isPresent() && !invited.equals(options.name)) {
-            throw new MirachException(
-                            ErrorCode.CONFLICT, "this token is for node '" + invited.get() + "'")
-                    .withRemedy("leave out --name");
+        Optional<NodeConfig> earlier =
+                inUse || generated
+                        ? Optional.of(NodeConfigFile.read(file.file()))
+                        : Optional.empty();
+        DiskPreparation disks = DiskPreparation.check(machine.host(), options.disks, options.wipe);
+        List<Path> before = earlier.map(NodeConfig::dataDirs).orElse(List.of());
+        List<Path> dataDirs = dataDirs(before, disks.dataDirs(), inUse);
+        Keyring keyring =
+                Keyring.open(
+                        earlier.flatMap(config -> config.security().stateDir())
+                                .orElse(service.stateDir()));
+        List<DiskOwner> owners = requireOwnDisks(disks, before, dataDirs, invited, keyring);
+        // An interrupted run may have used the token under the name that it wrote.
+        boolean resumes = !contacts.isEmpty() && invited.isEmpty() && options.name.isEmpty();
+        String name = name(invited, earlier.filter(config -> inUse || resumes), owners);
+        if (inUse && !(generated && mayChange(before, !contacts.isEmpty(), invited, keyring))) {
+            requireMatching(earlier.orElseThrow(), disks.dataDirs());
+            return new Plan(earlier.orElseThrow(), Optional.empty(), disks, List.of());
         }
-        return invited.or(() -> options.name).orElseGet(Machine::hostName);
+        Optional<String> host =
+                options.host()
+                        .or(
+                                () ->
+                                        earlier.filter(old -> inUse)
+                                                .map(old -> old.nativeAddress().host()));
+        ObjectNode settings = inUse ? file.settings() : likeReplaced(invited);
+        settings.setAll(
+                settings(
+                        name, dataDirs, host.isPresent() ? host.get() : OwnAddress.find(contacts)));
+        NodeConfig config = ManagedConfig.parse(settings, NodeConfigFile::read);
+        OwnAddress.requireReachable(config.nativeAddress().host());
+        return new Plan(
+                config,
+                Optional.of(ManagedConfig.text(settings)),
+                disks,
+                before.stream().filter(dir -> !dataDirs.contains(dir)).toList());
     }
 
-    ObjectNode settings(String name, List<Path> dataDirs, List<HttpEndpoint> contacts)
+    /**
+     * No disk is formatted for a token that does not work. Empty if an earlier run may have used
+     * the token; joining will tell.
+     */
+    private Optional<Invited> check(JoinCode token) throws IOException {
+        try {
+            return Optional.of(new Invited(Tokens.check(token)));
+        } catch (MirachException e) {
+            // A cluster before 0.5.0 has no such check, and takes nodes that were configured by
+            // hand.
+            if (service.config().isKept(service.hasJoined())
+                    ? e.code().handling() == ErrorCode.Handling.FAIL
+                    : e.code() == ErrorCode.UNAUTHENTICATED
+                            && service.config().state() == ManagedConfig.State.GENERATED) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * New disks take the places of those that are lost or were never used. Those with data stay.
+     *
+     * @param inUse whether the list stays as it is unless a disk is new
+     */
+    private static List<Path> dataDirs(List<Path> before, List<Path> given, boolean inUse) {
+        if (inUse && before.containsAll(given)) {
+            return before;
+        }
+        return Stream.concat(
+                        before.stream().filter(dir -> given.contains(dir) || hasData(dir)),
+                        given.stream())
+                .distinct()
+                .toList();
+    }
+
+    private static boolean hasData(Path dataDir) {
+        return NodeDir.idAt(dataDir).isPresent();
+    }
+
+    /** Returns the owners of all the node's disks that have data. */
+    private List<DiskOwner> requireOwnDisks(
+            DiskPreparation disks,
+            List<Path> before,
+            List<Path> dataDirs,
+            Optional<Invited> invited,
+            Keyring keyring) {
+        List<DiskOwner> owners = new ArrayList<>(disks.owners());
+        dataDirs.stream()
+                .filter(dir -> !disks.dataDirs().contains(dir))
+                .forEach(dir -> DiskOwner.ofDirectory(dir).ifPresent(owners::add));
+        DiskOwner.requireOneNode(owners);
+        if (invited.isPresent()) {
+            List<DiskOwner> added = new ArrayList<>(disks.owners());
+            before.forEach(
+                    dir ->
+                            NodeDir.idAt(dir)
+                                    .ifPresent(
+                                            id -> added.removeIf(disk -> disk.dirId().equals(id))));
+            invited.get()
+                    .requireFit(
+                            keyring, owners, added, disks.owners().size() < options.disks.size());
+            int known = invited.get().member().map(node -> node.dataDirs().size()).orElse(0);
+            if (known > dataDirs.size()) {
+                machine.tell(
+                        "warning: the cluster knows %d disks of this node, and it gets only %d"
+                                .formatted(known, dataDirs.size()));
+            }
+            return owners;
+        }
+        for (DiskOwner disk : disks.owners()) {
+            if (!keyring.trust().map(Trust::clusterId).equals(Optional.of(disk.clusterId()))) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                disk.described()
+                                        + ", and this machine has no key or unused token of that cluster")
+                        .withRemedy(
+                                "to bring that node back, run 'mirach node invite "
+                                        + disk.node()
+                                        + " --replace' on another node, and give its token to 'mirach join'. If you are sure that nobody needs the data, add --wipe for a device, or empty a directory");
+            }
+        }
+        return owners;
+    }
+
+    /** Whether a machine that has joined may get another configuration. */
+    private boolean mayChange(
+            List<Path> before, boolean joins, Optional<Invited> invited, Keyring keyring)
             throws IOException {
-        String host = options.host().isPresent() ? options.host().get() : OwnAddress.find(contacts);
+        UUID clusterId = keyring.trust().orElseThrow().clusterId();
+        if (invited.filter(offer -> offer.replacesStoppedNodeOf(clusterId)).isPresent()) {
+            return true;
+        }
+        // Otherwise only until it is a member. A disk that is not mounted may show that it is one.
+        for (Path dir : before) {
+            if (hasData(dir) || machine.host().unmountedAbove(dir).isPresent()) {
+                return false;
+            }
+        }
+        return joins || Files.exists(service.stateDir().resolve(NodeFormation.FOUNDING_FILE));
+    }
+
+    /**
+     * @param fixed the configuration, if the cluster may know the node by its name there
+     */
+    private String name(
+            Optional<Invited> invited, Optional<NodeConfig> fixed, List<DiskOwner> owners) {
+        Optional<String> given =
+                invited.flatMap(Invited::name)
+                        .or(() -> owners.stream().map(DiskOwner::node).findFirst());
+        if (fixed.isPresent()) {
+            requireSame("name", options.name, fixed.get().name());
+            if (!given.orElse(fixed.get().name()).equals(fixed.get().name())) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "this machine is node '%s', and the token or disk is for node '%s'"
+                                        .formatted(fixed.get().name(), given.orElseThrow()))
+                        .withRemedy("to give it another name, first run 'mirach reset node'");
+            }
+            return fixed.get().name();
+        }
+        if (given.isPresent() && options.name.isPresent() && !given.equals(options.name)) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "the token or disk is for node '" + given.get() + "'")
+                    .withRemedy("leave out --name");
+        }
+        return given.or(() -> options.name).orElseGet(Machine::hostName);
+    }
+
+    /** A reinstalled node stays in its failure domains, unless options say otherwise. */
+    private static ObjectNode likeReplaced(Optional<Invited> invited) {
+        ObjectNode settings = ManagedConfig.newSettings().putNull("name");
+        Optional<KnownNode> old = invited.flatMap(Invited::member);
+        old.map(KnownNode::zone)
+                .filter(zone -> !zone.isEmpty())
+                .ifPresent(zone -> settings.put("zone", zone));
+        old.map(KnownNode::rack)
+                .filter(rack -> !rack.isEmpty())
+                .ifPresent(rack -> settings.put("rack", rack));
+        return settings;
+    }
+
+    private void release(List<Path> dropped) throws IOException, InterruptedException {
+        for (Path dir : dropped) {
+            service.stop();
+            if (new PreparedDevices(machine.host()).release(dir)) {
+                machine.tell("took " + dir + " out of /etc/fstab");
+            }
+        }
+    }
+
+    ObjectNode settings(String name, List<Path> dataDirs, String host) {
         if (!NetUtil.isValidIpV6Address(host) && !host.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT,
@@ -135,7 +320,7 @@ final class NodeSetup {
                                 ErrorCode.CONFLICT,
                                 file + " was edited or is in use, and its data-dirs lack " + dir)
                         .withRemedy(
-                                "leave out --disk to use the file as it is, or add that directory to it. Once the cluster has formed, use 'mirach disk add'");
+                                "leave out --disk to use the file as it is. To add a disk, use 'mirach disk add'. To replace lost disks, stop the node, and join with a token from 'mirach node invite NAME --replace'; an edited file must list the new directory");
             }
         }
     }
@@ -151,7 +336,7 @@ final class NodeSetup {
                                     + present
                                     + "'")
                     .withRemedy(
-                            "leave out that option to use the file as it is; to start over, see docs/setup.md");
+                            "leave out that option to use the file as it is; to start over, run 'mirach reset node'");
         }
     }
 
@@ -168,14 +353,15 @@ final class NodeSetup {
                         + " at "
                         + config.nativeAddress().host());
         Doctor.beforeNode(ports, contacts).requireNoError(machine.err());
-        disks.prepare(this::confirm, machine.err());
+        disks.prepare(warning -> confirm(warning, disks), machine.err());
         Doctor.ofDataDirs(config.dataDirs()).requireNoError(machine.err());
     }
 
-    private void confirm(String warning) {
-        if (!options.yes) {
-            Confirmation.require(
-                    machine.context(), machine.err(), Printable.line(warning), CONFIRMATION);
+    private void confirm(String warning, DiskPreparation disks) {
+        if (disks.erasedClusters().isPresent()) {
+            machine.confirmById(warning, disks.erasedClusters().get());
+        } else if (!options.yes) {
+            machine.confirm(warning, CONFIRMATION);
         }
     }
 }

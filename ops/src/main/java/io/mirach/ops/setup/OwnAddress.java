@@ -61,6 +61,21 @@ final class OwnAddress {
         return found.get(0);
     }
 
+    /** Debian lists the host's own name in /etc/hosts with a loopback address. */
+    static void requireReachable(String host) {
+        InetAddress address = new InetSocketAddress(host, 0).getAddress();
+        if (address != null && (address.isLoopbackAddress() || address.isAnyLocalAddress())) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "other machines cannot reach this one at "
+                                    + host
+                                    + (host.equals(text(address))
+                                            ? ""
+                                            : ", which is " + text(address) + " here"))
+                    .withRemedy("name its address on the storage network with --address");
+        }
+    }
+
     /** Looks up the route, and sends no packet. */
     private static Optional<InetAddress> towards(HttpEndpoint node) {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -46,6 +46,14 @@ record RunningNode(Service service, NodeConfig config) {
                 });
     }
 
+    void adviseCopy() {
+        service.machine()
+                .tell(
+                        "Keep a copy of "
+                                + stateDir()
+                                + " from each node. Without most nodes' keys, the cluster cannot be recovered.");
+    }
+
     FoundingView found(FoundRequest request) throws IOException, InterruptedException {
         try {
             return ready(new AccessClient(admin()).found(request));

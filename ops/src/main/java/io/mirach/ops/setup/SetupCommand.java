@@ -73,6 +73,7 @@ final class SetupCommand implements Callable<Integer> {
                             "for new join tokens, run 'mirach setup' on that cluster's first node");
         }
         FoundingView view = node.found(request);
+        node.adviseCopy();
         PrintWriter out = spec.commandLine().getOut();
         if (view.missingNodes() == 0) {
             out.println(

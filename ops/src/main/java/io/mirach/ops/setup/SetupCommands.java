@@ -11,7 +11,8 @@ public final class SetupCommands implements CommandProvider {
 
     @Override
     public List<Object> commands() {
-        return List.of(new SetupCommand(), new JoinCommand(), new BackupGroup());
+        return List.of(
+                new SetupCommand(), new JoinCommand(), new ResetCommand(), new BackupGroup());
     }
 
     @Override

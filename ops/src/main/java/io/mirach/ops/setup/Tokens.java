@@ -1,9 +1,8 @@
 package io.mirach.ops.setup;
 
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.access.AccessClient;
-import io.mirach.admin.access.JoinCheckRequest;
 import io.mirach.admin.access.JoinCheckView;
+import io.mirach.admin.access.MachineJoin;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -18,7 +17,14 @@ final class Tokens {
     private Tokens() {}
 
     static JoinCheckView check(JoinCode token) {
-        return AccessClient.of(token).checkJoin(new JoinCheckRequest(token.secret()));
+        try {
+            return MachineJoin.check(token);
+        } catch (MirachException e) {
+            throw e.code() == ErrorCode.UNREACHABLE
+                    ? e.withRemedy(
+                            "check that these nodes run, and that their firewalls allow TCP 7480 to 7482. If the first node has the wrong address, run 'mirach setup --address HOST' there for new tokens")
+                    : e;
+        }
     }
 
     static boolean isFrom(Trust cluster, JoinCode token) {

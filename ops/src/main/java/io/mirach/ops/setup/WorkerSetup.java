@@ -27,6 +27,9 @@ import java.util.UUID;
 
 /** Configures, joins and starts this machine's backup worker. Blocks. */
 final class WorkerSetup {
+    static final String BESIDE_GUESTS =
+            "warning: this machine serves guests and has the backup worker. Whoever breaks out of a guest here can read every volume, and gets the backup keys and the store's credentials. Protect the store with object lock; see docs/backup-stores.md";
+
     private final Service service;
     private final AdminClient admin;
     private final boolean edited;
@@ -40,31 +43,38 @@ final class WorkerSetup {
         this.admin = admin;
         ManagedConfig file = service.config();
         this.edited = file.state() == ManagedConfig.State.EDITED;
-        if (file.state() == ManagedConfig.State.MISSING) {
-            this.settings =
-                    GatewaySetup.settings(
-                            "backup-" + Machine.hostName(),
-                            admin.nodes().stream().map(NodeSummary::httpAddress).toList(),
-                            service);
-            settings.putObject("backups")
-                    .put("keys", file.file().resolveSibling("keys").toString());
-            this.config = ManagedConfig.parse(settings, GatewayConfigFile::read);
-        } else {
+        if (edited) {
             this.config = GatewayConfigFile.read(file.file());
             this.settings = file.settings();
+        } else {
+            this.settings =
+                    generated(
+                            service, admin.nodes().stream().map(NodeSummary::httpAddress).toList());
+            this.config = ManagedConfig.parse(settings, GatewayConfigFile::read);
         }
         this.authorized = isAuthorized(config, admin);
     }
 
-    static void refuseHypervisor(Machine machine) throws IOException, InterruptedException {
+    /** The generated settings, with the addresses that the nodes have now. */
+    static ObjectNode generated(Service service, List<String> endpoints) throws IOException {
+        ManagedConfig file = service.config();
+        if (file.state() == ManagedConfig.State.MISSING) {
+            ObjectNode settings =
+                    GatewaySetup.settings("backup-" + Machine.hostName(), endpoints, service);
+            settings.putObject("backups")
+                    .put("keys", file.file().resolveSibling("keys").toString());
+            return settings;
+        }
+        ObjectNode settings = file.settings();
+        endpoints.forEach(settings.putArray("endpoints")::add);
+        return settings;
+    }
+
+    static void warnIfHypervisor(Machine machine) throws IOException, InterruptedException {
         Service gateway = new Service(machine, "gateway");
         if (gateway.config().isKept(gateway.hasJoined() || gateway.isRunning())
                 && GatewayConfigFile.read(gateway.config().file()).listens()) {
-            throw new MirachException(
-                            ErrorCode.CONFLICT,
-                            "this machine has a gateway for guests, and a backup worker can read every volume")
-                    .withRemedy(
-                            "run this command on a node without a gateway, or configure a worker by hand: see docs/backup.md");
+            machine.tell(BESIDE_GUESTS);
         }
     }
 
@@ -76,7 +86,7 @@ final class WorkerSetup {
             throw new MirachException(
                             ErrorCode.WRONG_CLUSTER,
                             "this machine's backup worker belongs to cluster " + joined.get())
-                    .withRemedy("to start over, see docs/setup.md");
+                    .withRemedy("to start over, run 'mirach reset backup'");
         }
         String own = keyring.key().map(key -> Trust.idOf(Sha256.ofKey(key.getPublic()))).orElse("");
         List<AccessView> workers =

@@ -1,6 +1,6 @@
 /**
- * {@code mirach setup}, {@code join} and {@code backup setup}. They keep no record of their
- * progress: each step looks at the machine or the cluster, and does what is missing.
+ * {@code mirach setup}, {@code join}, {@code backup setup} and {@code reset}. They keep no record
+ * of their progress: each step looks at the machine or the cluster, and does what is missing.
  */
 @NullMarked
 package io.mirach.ops.setup;

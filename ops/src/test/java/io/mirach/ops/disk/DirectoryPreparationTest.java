@@ -35,7 +35,7 @@ class DirectoryPreparationTest {
     }
 
     private void prepare(String... names) throws InterruptedException {
-        DiskPreparation.check(host, Stream.of(names).map(root::resolve).toList())
+        DiskPreparation.check(host, Stream.of(names).map(root::resolve).toList(), false)
                 .prepare(Assertions::fail, new PrintWriter(Writer.nullWriter()));
     }
 
@@ -82,12 +82,16 @@ class DirectoryPreparationTest {
                 "data-dirs:\n- /a<\n- /new>\nendpoints:\n- a:1",
                 "data-dirs: [/a, '/b'<, /new> ] # all\nendpoints: [a:1]"
             })
-    void aNewDiskIsListedOnceAndTheConfigurationKeepsItsLayout(String text) throws IOException {
+    void aDiskIsListedOnceAndRemovedAgainInTheSameLayout(String text) throws IOException {
         host.append(host.file(ServiceConfig.FILE), text.replaceAll("<[^>]*>", ""));
 
         for (int run = 0; run < 2; run++) {
             assertThat(new ServiceConfig(host).addDataDir(Path.of("/new"))).isTrue();
             assertThat(host.file(ServiceConfig.FILE)).hasContent(text.replaceAll("[<>]", ""));
+        }
+        for (int run = 0; run < 2; run++) {
+            assertThat(new ServiceConfig(host).removeDataDir(Path.of("/new"))).isTrue();
+            assertThat(host.file(ServiceConfig.FILE)).hasContent(text.replaceAll("<[^>]*>", ""));
         }
     }
 
@@ -97,5 +101,19 @@ class DirectoryPreparationTest {
 
         assertThat(new ServiceConfig(host).addDataDir(Path.of("/new"))).isFalse();
         assertThat(host.file(ServiceConfig.FILE)).hasContent("data-dirs: ['/a]b']");
+    }
+
+    @Test
+    void aGeneratedConfigurationStaysOneWhenItsDisksChange() throws IOException {
+        Files.createDirectories(host.file("/etc/mirach"));
+        Files.writeString(
+                host.file(ServiceConfig.FILE), GeneratedText.of("data-dirs:\n  - \"/a\"\n"));
+
+        assertThat(new ServiceConfig(host).addDataDir(Path.of("/new"))).isTrue();
+        assertThat(new ServiceConfig(host).removeDataDir(Path.of("/a"))).isTrue();
+        assertThat(new ServiceConfig(host).removeDataDir(Path.of("/new"))).as("the last").isFalse();
+
+        assertThat(host.file(ServiceConfig.FILE))
+                .hasContent(GeneratedText.of("data-dirs:\n  - /new\n"));
     }
 }

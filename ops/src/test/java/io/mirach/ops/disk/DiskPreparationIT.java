@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DiskPreparationIT {
     private static final String FSTAB = "# without a final newline\n/dev/root / ext4 defaults 0 1";
     private static final String AS_NODE = "setpriv --reuid=nobody --regid=65534 --clear-groups ";
+    private static final UUID CLUSTER = new UUID(1, 1);
     private static final PrintWriter QUIET = new PrintWriter(Writer.nullWriter());
 
     @TempDir Path root;
@@ -75,7 +77,7 @@ class DiskPreparationIT {
     }
 
     private List<Path> prepare(Path... disks) throws InterruptedException {
-        return DiskPreparation.check(host, List.of(disks)).prepare(warnings::add, QUIET);
+        return DiskPreparation.check(host, List.of(disks), false).prepare(warnings::add, QUIET);
     }
 
     private String checksums() throws Exception {
@@ -110,6 +112,10 @@ class DiskPreparationIT {
                     sfdisk,    of gpt,     echo label: gpt | sfdisk $dev && dd if=/dev/zero of=$dev bs=1M count=1
                     addpart,   partitions, addpart $dev 1 2048 2048
                     pvcreate,  of LVM2,    pvcreate --devices $dev $dev
+                    qemu-img,  unknown,    qemu-img create -q -f qcow2 $dev 64M
+                    dd,        unknown,    echo x | dd of=$dev bs=1 seek=4000000
+                    dd,        unknown,    yes | head -c 1M | dd of=$dev bs=1M seek=77
+                    dd,        unknown,    echo x | dd of=$dev bs=1 seek=335544000
                     mkfs.ext4, mounted at, mkfs.ext4 -q $dev && mount -r $dev mnt
                     """)
     void aDeviceWithContentIsRefusedAndKeepsItsBytes(String program, String reason, String script)
@@ -177,7 +183,7 @@ class DiskPreparationIT {
     @Test
     void nothingChangesWithoutTheConfirmation() throws Exception {
         String before = checksums();
-        DiskPreparation plan = DiskPreparation.check(host, List.of(device));
+        DiskPreparation plan = DiskPreparation.check(host, List.of(device), false);
         Consumer<String> refusal =
                 warning -> {
                     throw new CancellationException(warning);
@@ -190,7 +196,7 @@ class DiskPreparationIT {
 
     @Test
     void aDeviceThatGetsContentDuringTheConfirmationIsRefused() throws Exception {
-        DiskPreparation plan = DiskPreparation.check(host, List.of(device));
+        DiskPreparation plan = DiskPreparation.check(host, List.of(device), false);
         sh("mkswap $dev");
         String before = checksums();
 
@@ -274,5 +280,120 @@ class DiskPreparationIT {
         prepare(root.resolve("mnt"));
 
         sh(AS_NODE + "touch mnt/block");
+    }
+
+    private DiskPreparation wiping(Path... disks) throws InterruptedException {
+        return DiskPreparation.check(host, List.of(disks), true);
+    }
+
+    /** As another installation has left it, whose user had the id 4711. */
+    private void makeDataDisk(Path disk, UUID cluster, String node, int id) throws Exception {
+        Files.writeString(
+                root.resolve("identity"),
+                "{\"clusterId\":\"%s\",\"node\":\"%s\",\"dirId\":\"%s\"}"
+                        .formatted(cluster, node, new UUID(2, id)));
+        sh(
+                ("mkfs.ext4 -q %1$s && mount %1$s mnt && mv identity mnt/mirach-dir.json"
+                                + " && mkdir -m 700 mnt/store && echo data >mnt/store/block"
+                                + " && ln -s $PWD/etc mnt/store/link && chown -hR 4711 mnt"
+                                + " && touch mnt/others && chown 4712 mnt/others && umount mnt")
+                        .formatted(disk));
+    }
+
+    @Test
+    void wipeFormatsADeviceWithContentUnlessItIsInUse() throws Exception {
+        sh("mkfs.ext4 -q $dev && mount -r $dev mnt");
+        assertThatThrownBy(() -> wiping(device)).hasMessageContaining("mounted at");
+        sh("umount mnt");
+
+        DiskPreparation plan = wiping(device);
+        Path dir = plan.prepare(warnings::add, QUIET).get(0);
+        Files.writeString(dir.resolve("block"), "data");
+        wiping(device).prepare(warnings::add, QUIET);
+
+        assertThat(plan.erasedClusters()).isEmpty();
+        assertThat(warnings).singleElement().asString().contains("has the signature of ext4");
+        assertThat(dir.resolve("block")).hasContent("data");
+    }
+
+    @Test
+    void wipingANodesDataNamesItsClusterAndErasesOnlyWhatWasConfirmed() throws Exception {
+        makeDataDisk(device, CLUSTER, "n1", 1);
+        DiskPreparation plan = wiping(device);
+        assertThat(plan.erasedClusters()).contains(CLUSTER.toString());
+        assertThat(plan.owners()).isEmpty();
+
+        makeDataDisk(device, new UUID(1, 2), "n1", 1);
+        String before = checksums();
+        assertThatThrownBy(() -> plan.prepare(warnings::add, QUIET))
+                .hasMessageContaining("changed");
+        assertUnchanged(before);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"disk-1.uuid", "fstab", "mount", "chown"})
+    void aDataDiskIsAdoptedWithoutFollowingItsLinks(String interruptedStep) throws Exception {
+        makeDataDisk(device, CLUSTER, "n1", 1);
+        String uuid = sh("blkid -po value -s UUID $dev");
+        String before = checksums();
+        assertThat(DiskPreparation.check(host, List.of(device), false).adopted())
+                .containsExactly(new DiskOwner(device, CLUSTER, "n1", new UUID(2, 1)));
+        assertUnchanged(before);
+
+        host = new InterruptedHost(root, "nobody", interruptedStep);
+        assertThatThrownBy(() -> prepare(device)).hasMessageContaining("interrupted");
+        Path dir = prepare(device).get(0);
+
+        assertThat(warnings).isEmpty();
+        assertThat(sh(AS_NODE + "cat " + dir + "/store/block")).isEqualTo("data");
+        assertThat(sh("find etc ! -user root")).isEmpty();
+        assertThat(sh("find " + dir + " ! -user nobody")).isEqualTo(dir + "/others");
+        assertThat(Mount.atBoot(host)).containsOnlyOnce(new Mount("UUID=" + uuid, dir));
+        assertThat(Path.of(dir + ".uuid")).hasContent(uuid);
+    }
+
+    @Test
+    void disksOfTwoClustersOrNodesAndCopiesAreRefusedWithTheirOwners() throws Exception {
+        Path other = newDevice("320M");
+        makeDataDisk(device, CLUSTER, "n1", 1);
+
+        makeDataDisk(other, new UUID(1, 2), "n1", 2);
+        assertRefused(
+                ErrorCode.CONFLICT,
+                other + " holds data of node n1 of cluster " + new UUID(1, 2),
+                device,
+                other);
+        makeDataDisk(other, CLUSTER, "n2", 2);
+        assertRefused(ErrorCode.CONFLICT, device + " holds data of node n1", device, other);
+        makeDataDisk(other, CLUSTER, "n1", 1);
+        assertRefused(ErrorCode.CONFLICT, device + " and " + other + " are copies", device, other);
+    }
+
+    @Test
+    void anEncryptedDiskMustBeUnlockedFirst() throws Exception {
+        sh("printf 'LUKS\\272\\276\\0\\1' | dd of=$dev");
+
+        assertThatThrownBy(() -> prepare(device))
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> assertThat(e.remedy()).contains("cryptsetup open"));
+    }
+
+    @Test
+    void aReleasedDiskKeepsItsDataAndAnErasedOneIsBlank() throws Exception {
+        makeDataDisk(device, CLUSTER, "n1", 1);
+        Path dir = prepare(device).get(0);
+        PreparedDevices prepared = new PreparedDevices(host);
+
+        assertThat(prepared.release(Path.of("/"))).isFalse();
+        assertThat(prepared.release(dir)).isTrue();
+        assertThat(prepared.inUse()).isEmpty();
+        assertThat(host.file(Mount.FSTAB)).hasContent(FSTAB);
+        assertThat(prepared.erase(dir)).as("it is not mounted").isEmpty();
+        assertThat(prepare(device).get(0).resolve("store/block")).hasContent("data");
+
+        assertThat(prepared.erase(dir)).contains(device);
+        assertThat(host.file(Mount.FSTAB)).hasContent(FSTAB);
+        assertThat(DiskPreparation.describeDevice(host, device)).endsWith("is blank and unused");
     }
 }

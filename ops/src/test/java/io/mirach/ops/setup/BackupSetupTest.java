@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.mirach.admin.backup.KeyView;
+import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.backup.store.S3Login;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
+import io.mirach.protocol.MirachException;
 import io.mirach.tls.PrivateFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -118,13 +121,82 @@ class BackupSetupTest {
     }
 
     @Test
-    void aHypervisorGetsNoWorker() throws Exception {
-        WorkerSetup.refuseHypervisor(host.machine());
+    void aHypervisorGetsAWorkerWithAWarning() throws Exception {
+        WorkerSetup.warnIfHypervisor(host.machine());
+        assertThat(host.told.toString()).doesNotContain("guests");
         Files.writeString(
                 host.file("/etc/mirach/gateway.yaml"),
                 "{name: hv, endpoints: '127.0.0.1:1', listen: 'unix:///nbd.sock', state-dir: /state}");
-        assertThatThrownBy(() -> WorkerSetup.refuseHypervisor(host.machine()))
-                .hasMessageContaining("gateway for guests");
+        WorkerSetup.warnIfHypervisor(host.machine());
+        assertThat(host.told.toString()).contains("serves guests");
+    }
+
+    private KeyView view(String name, KeyView.State state) {
+        return new KeyView(name, "default", Optional.empty(), state, Optional.empty(), 0, 0);
+    }
+
+    private static StoredKeyView chainUnder(String key) {
+        return new StoredKeyView(
+                new UUID(1, 1),
+                Optional.empty(),
+                1,
+                Optional.of(key),
+                Optional.empty(),
+                true,
+                Optional.empty());
+    }
+
+    @Test
+    void aNewSiteGetsTheSavedKeysThatItsStoreNeeds() throws IOException {
+        Files.move(original, copy);
+        String unrelated = keys.copies().create();
+        String shredded = keys.copies().create();
+        String lost = WrappedKey.placeholder("file");
+
+        keys.restoreForStore(
+                Stream.of(sample.key(), shredded, lost, "../x")
+                        .map(BackupSetupTest::chainUnder)
+                        .toList(),
+                List.of(view(shredded, KeyView.State.SHREDDED)));
+
+        assertThat(keys.originals().unwrap(sample)).hasSize(32);
+        assertThat(keys.originals().fileOf(unrelated)).doesNotExist();
+        assertThat(keys.originals().fileOf(shredded)).doesNotExist();
+        assertThat(host.told.toString())
+                .contains("unreadable without " + keys.copies().fileOf(lost));
+    }
+
+    @Test
+    void aKeyThatIsLostWithoutACopyIsNamedAndANewOneIsOffered() {
+        KeyView lost = view(WrappedKey.placeholder("file"), KeyView.State.CHECKED);
+        KeyView next = view(sample.key(), KeyView.State.UNCHECKED);
+
+        assertThatThrownBy(() -> keys.withoutLost(List.of(lost)))
+                .hasMessageContaining("unreadable")
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> assertThat(e.remedy()).contains("mirach key create"));
+        assertThat(keys.withoutLost(List.of(lost, next))).containsExactly(next);
+    }
+
+    @Test
+    void aGeneratedWorkerGetsTheNodesNewAddresses() throws IOException {
+        Service worker = new Service(host.machine(), "backup");
+        ObjectNode first = WorkerSetup.generated(worker, List.of("192.0.2.1:7480"));
+        first.withObject("/backups/stores/s").put("region", "east");
+        Files.writeString(worker.config().file(), ManagedConfig.text(first));
+
+        assertThat(WorkerSetup.generated(worker, List.of("192.0.2.9:7480")))
+                .hasToString(first.toString().replace("192.0.2.1", "192.0.2.9"));
+    }
+
+    @Test
+    void aCommentAfterTheAccessKeyIsNamedByItsLine() {
+        String text =
+                "[default]\n\naws_access_key_id = KEY # mine\naws_secret_access_key = SECRET\n";
+        assertThatThrownBy(() -> S3Login.parse(text, "the file"))
+                .hasMessageStartingWith("line 3 of the file")
+                .hasMessageNotContaining("KEY");
     }
 
     @Test

@@ -35,7 +35,7 @@ class NodeSetupTest {
     }
 
     private String generated() throws IOException {
-        return ManagedConfig.text(setup.settings("n1", List.of(root.resolve("one")), List.of()));
+        return ManagedConfig.text(setup.settings("n1", List.of(root.resolve("one")), "127.0.0.1"));
     }
 
     @Test
@@ -100,11 +100,24 @@ class NodeSetupTest {
                         Path.of("/srv/a: b #c, 'd' [e]"),
                         Path.of("/srv/" + "long ".repeat(40) + "x"));
         NodeConfig read =
-                ManagedConfig.parse(setup.settings(name, dirs, List.of()), NodeConfigFile::read);
+                ManagedConfig.parse(
+                        setup.settings(name, dirs, options.host().orElseThrow()),
+                        NodeConfigFile::read);
         assertThat(read.name()).isEqualTo(name);
         assertThat(read.dataDirs()).isEqualTo(dirs);
         assertThat(read.httpAddress()).hasToString("[fd00::1]:7480");
         setup.requireMatching(read, dirs);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"127.0.1.1", "localhost", "::1"})
+    void anAddressThatNobodyElseReachesIsRefused(String address) {
+        options.address = Optional.of(address);
+        options.name = Optional.of("n1");
+        options.disks = List.of(root.resolve("one"));
+        assertThatThrownBy(() -> setup.start(Optional.empty()))
+                .hasMessageStartingWith("other machines cannot reach");
+        assertThat(root.resolve("one")).doesNotExist();
     }
 
     @Test

@@ -32,7 +32,7 @@ final class MachineCommands {
                 "",
                 "Examples:",
                 "  mirach node invite node-4",
-                "  mirach node invite node-2 --replace    # it has lost its state-dir"
+                "  mirach node invite node-2 --replace    # after a reinstallation, or the loss of its disks"
             })
     static final class InviteNode extends InviteCommand {
         @Parameters(paramLabel = "NAME", description = "The node's name, as in its configuration.")
@@ -62,7 +62,12 @@ final class MachineCommands {
         String where() {
             return "on "
                     + name
-                    + " as root, while the node runs (on a new machine, give the token to 'mirach join TOKEN --disk DISK' instead)";
+                    + " as root, and on a new system or with new disks add --disk for each disk";
+        }
+
+        @Override
+        String command(JoinCode code) {
+            return "mirach join " + code.text();
         }
     }
 

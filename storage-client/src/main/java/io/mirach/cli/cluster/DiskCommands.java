@@ -132,6 +132,9 @@ public final class DiskCommands {
                 description = "Format a device without asking.")
         boolean yes;
 
+        @Option(names = "--wipe", description = "Also format a device that is not blank.")
+        boolean wipe;
+
         @Override
         protected List<AdminCall> requests() {
             return List.of(ClusterCalls.addDisk(node, new AddDiskRequest(path)));
@@ -163,32 +166,17 @@ public final class DiskCommands {
         private Optional<LocalDisks.Plan> localPlan(AdminClient client) {
             Path socket = api.choice().socket();
             Optional<LocalDisks> disks = ServiceLoader.load(LocalDisks.class).findFirst();
-            if (disks.isEmpty() || !isSocketOfNode(socket, client)) {
+            if (disks.isEmpty() || !isSocketOfNode(socket, node, client)) {
                 return Optional.empty();
             }
             try {
-                Optional<LocalDisks.Plan> plan = disks.get().check(socket, Path.of(path));
+                Optional<LocalDisks.Plan> plan = disks.get().check(socket, Path.of(path), wipe);
                 plan.ifPresent(checked -> requireAllowed(client, checked.dataDir()));
                 return plan;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new MirachException(ErrorCode.UNKNOWN_OUTCOME, "interrupted", e);
             }
-        }
-
-        private boolean isSocketOfNode(Path socket, AdminClient client) {
-            if (!Files.isWritable(socket)) {
-                return false;
-            }
-            NodeView here;
-            try {
-                here = AdminClient.ofSocket(socket).node();
-            } catch (MirachException down) {
-                // That must not keep a user with a login from adding a disk to another node.
-                return false;
-            }
-            return here.name().equals(node)
-                    && here.clusterId().equals(client.cluster().clusterId());
         }
 
         /** Nothing is formatted for a request that the cluster would refuse anyway. */
@@ -210,8 +198,14 @@ public final class DiskCommands {
             }
         }
 
-        private void confirmFormat(String warning) {
-            if (!yes) {
+        private void confirmFormat(String warning, Optional<String> erasedClusters) {
+            if (erasedClusters.isPresent()) {
+                try {
+                    confirm(warning, erasedClusters.get());
+                } catch (MirachException refused) {
+                    throw refused.withRemedy("type the cluster's id; --yes does not replace that");
+                }
+            } else if (!yes) {
                 confirm(warning, "format");
             }
             leaves("run this command again to finish adding the disk");
@@ -222,7 +216,8 @@ public final class DiskCommands {
             PrintWriter err = spec.commandLine().getErr();
             Optional<LocalDisks.Plan> plan = localPlan(client);
             if (plan.isPresent()) {
-                plan.get().prepare(this::confirmFormat, err);
+                Optional<String> erased = plan.get().erasedClusters();
+                plan.get().prepare(warning -> confirmFormat(warning, erased), err);
             }
             String dataDir = plan.map(local -> local.dataDir().toString()).orElse(path);
             String id = idOf(new DiskClient(client).add(node, new AddDiskRequest(dataDir)));
@@ -367,7 +362,8 @@ public final class DiskCommands {
             description = {
                 "Remove an empty disk from the cluster.",
                 "Drain the disk first: the command is refused while it has replicas."
-                        + " The node closes the disk within seconds and deletes no files."
+                        + " The node closes the disk within seconds and deletes no files.",
+                "Run as root on that node, it also takes a device that Mirach has mounted out of /etc/fstab and data-dirs."
             },
             footer = {"", "Example:", "  mirach disk remove node-3 /disks/4"})
     static final class Remove extends OfDisk {
@@ -389,11 +385,41 @@ public final class DiskCommands {
         }
 
         @Override
-        protected void change(AdminClient client, PrintWriter out) {
+        protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
             DiskView found = find(client, node, disk);
             new DiskClient(client).remove(node, found.id().orElseThrow());
             out.println(Printable.line(found.described() + " is removed"));
+            Path socket = api.choice().socket();
+            Optional<LocalDisks> disks = ServiceLoader.load(LocalDisks.class).findFirst();
+            if (disks.isPresent()
+                    && isSocketOfNode(socket, node, client)
+                    && !hasSuccessor(found, client)) {
+                disks.get().removed(socket, Path.of(found.path()), spec.commandLine().getErr());
+            }
         }
+
+        /** Another disk that has been added at the same path must stay mounted. */
+        private boolean hasSuccessor(DiskView removed, AdminClient client) {
+            return new DiskClient(client)
+                    .of(node).stream()
+                            .filter(other -> other.id().isPresent())
+                            .filter(other -> !other.id().equals(removed.id()))
+                            .anyMatch(other -> other.path().equals(removed.path()));
+        }
+    }
+
+    private static boolean isSocketOfNode(Path socket, String node, AdminClient client) {
+        if (!Files.isWritable(socket)) {
+            return false;
+        }
+        NodeView here;
+        try {
+            here = AdminClient.ofSocket(socket).node();
+        } catch (MirachException down) {
+            // That must not keep a user with a login from changing a disk of another node.
+            return false;
+        }
+        return here.name().equals(node) && here.clusterId().equals(client.cluster().clusterId());
     }
 
     private static DiskView find(AdminClient client, String node, String word) {

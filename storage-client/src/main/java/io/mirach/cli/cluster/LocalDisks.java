@@ -5,7 +5,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Prepares a disk for {@code disk add} on its node. Found by {@link java.util.ServiceLoader}. */
+/**
+ * What {@code disk add} and {@code remove} do on the node. Found by {@link
+ * java.util.ServiceLoader}.
+ */
 public interface LocalDisks {
     /** A disk that has passed its checks. */
     interface Plan {
@@ -14,6 +17,9 @@ public interface LocalDisks {
 
         /** Completes a sentence that begins with "It would". */
         String described();
+
+        /** What the user must type, also with {@code --yes}, if a node's data is erased. */
+        Optional<String> erasedClusters();
 
         /**
          * @param confirmation gets a warning before a device is formatted, and throws to refuse
@@ -29,7 +35,11 @@ public interface LocalDisks {
      * Changes nothing, and fails if the disk cannot be used.
      *
      * @param socket the admin socket of the node
+     * @param wipe whether a device may be formatted although it is not blank
      * @return empty if the node should get the path as it is
      */
-    Optional<Plan> check(Path socket, Path disk) throws InterruptedException;
+    Optional<Plan> check(Path socket, Path disk, boolean wipe) throws InterruptedException;
+
+    /** Called once the cluster has removed a data dir from the node with that admin socket. */
+    void removed(Path socket, Path dataDir, PrintWriter progress) throws InterruptedException;
 }

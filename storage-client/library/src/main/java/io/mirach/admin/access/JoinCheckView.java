@@ -2,14 +2,19 @@ package io.mirach.admin.access;
 
 import io.mirach.model.trust.Grant;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 
 /**
  * What a machine needs to write its configuration before it joins.
  *
  * @param grant what the token grants; its name is empty if a node may choose its own
  * @param endpoints the HTTP addresses of the nodes
+ * @param clusterId empty from releases below level 6
+ * @param node for a node's token, once the cluster has formed; empty from releases below level 6
  */
-public record JoinCheckView(Grant grant, List<String> endpoints) {
+public record JoinCheckView(
+        Grant grant, List<String> endpoints, Optional<UUID> clusterId, Optional<KnownNode> node) {
     public JoinCheckView {
         endpoints = List.copyOf(endpoints);
     }

@@ -13,10 +13,12 @@ import io.mirach.admin.access.JoinCheckView;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.KeyRequest;
+import io.mirach.admin.access.KnownNode;
 import io.mirach.admin.access.RenewalView;
 import io.mirach.admin.access.RotateRequest;
 import io.mirach.admin.access.TokenView;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
@@ -25,6 +27,7 @@ import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.cluster.observation.NodeObservations;
@@ -51,11 +54,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** The admin API's part about codes, tokens, keys and the CA, on the meta leader. Blocks. */
 public final class GrantAdmin {
     private static final int CONTACTS = 3;
+    private static final long POLL_MS = 100;
+    // A node's last heartbeat may arrive after its end.
+    private static final long IN_FLIGHT_MS = 500;
+    // Half of the time after which an unauthenticated connection is closed.
+    private static final long CHECK_MS = 2500;
     private static final Set<String> KINDS =
             Set.of("node", "gateway", "client", "user", Security.BY_ID);
 
@@ -180,9 +189,56 @@ public final class GrantAdmin {
                 Pem.of(Pem.certificates(chain).get(0)), security.authority().certificates());
     }
 
-    public JoinCheckView check(JoinCheckRequest request) {
+    public JoinCheckView check(JoinCheckRequest request) throws InterruptedException {
+        Grant grant = leader.security().promised(request.secret(), clock.millis());
         return new JoinCheckView(
-                leader.security().promised(request.secret(), clock.millis()), endpoints());
+                grant,
+                endpoints(),
+                Optional.of(leader.security().trust().clusterId()),
+                grant.role() == Role.NODE && !grant.name().isEmpty()
+                        ? Optional.of(known(grant.name()))
+                        : Optional.empty());
+    }
+
+    private KnownNode known(String name) throws InterruptedException {
+        StorageNode node = leader.readyImage().nodes().get(name);
+        if (node == null) {
+            return new KnownNode(name, Optional.empty(), "", "", List.of(), List.of());
+        }
+        boolean runs = awaitWhetherItRuns(name);
+        return new KnownNode(
+                name,
+                leader.security().trust().keyOf(Role.NODE, name).filter(key -> runs),
+                node.zone(),
+                node.rack(),
+                node.dataDirs().stream().map(DataDir::id).toList(),
+                runs ? List.of() : nodeAdmin.neededDisks(node));
+    }
+
+    /**
+     * A node that has just stopped counts as up for some seconds, and its groups elect new leaders.
+     * Fails with NOT_READY if that lasts longer than the caller's connection may.
+     */
+    private boolean awaitWhetherItRuns(String node) throws InterruptedException {
+        long askedAt = Scheduler.nanoTime();
+        while (true) {
+            long waitedMs = TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime() - askedAt);
+            boolean up = observations.isUp(node);
+            if (up
+                    ? observations.unheardMs(node) + IN_FLIGHT_MS < waitedMs
+                    : nodeAdmin.knowsNeededDisks(node)) {
+                return up;
+            }
+            if (waitedMs > CHECK_MS) {
+                throw new MirachException(
+                                ErrorCode.NOT_READY,
+                                "the cluster cannot tell yet what has become of node '"
+                                        + node
+                                        + "'")
+                        .withRemedy("run this command again in a moment");
+            }
+            observations.awaitNews(POLL_MS);
+        }
     }
 
     private List<String> endpoints() {

@@ -165,16 +165,22 @@ public final class StatusAdmin {
         while (true) {
             ClusterImage image = leader.readyImage();
             ClusterSight sight = outlook.sight(image);
-            if (Scheduler.nanoTime() - end > 0
-                    || !Survival.awaitsNews(
-                            image,
-                            sight,
-                            node,
-                            group -> observations.unledMs(group) < SETTLING_MS)) {
+            if (Scheduler.nanoTime() - end > 0 || !awaitsNews(image, sight, node)) {
                 return Survival.without(image, sight, node);
             }
             observations.awaitNews(POLL_MS);
         }
+    }
+
+    /** Whether all nodes had time to be heard, and {@link #survival} would not wait. */
+    public boolean isSettled(String node) {
+        ClusterImage image = leader.readyImage();
+        return observations.complete(image) && !awaitsNews(image, outlook.sight(image), node);
+    }
+
+    private boolean awaitsNews(ClusterImage image, ClusterSight sight, String node) {
+        return Survival.awaitsNews(
+                image, sight, node, group -> observations.unledMs(group) < SETTLING_MS);
     }
 
     public StatusView status() throws InterruptedException {

@@ -11,12 +11,14 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.NodeView;
 import io.mirach.admin.access.EnterRequest;
 import io.mirach.admin.access.FoundingView;
+import io.mirach.admin.access.KnownNode;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.GroupRecovery;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -131,20 +133,47 @@ public final class NodeAdmin {
     /**
      * A node that has just used its code. It may be a member already, and have lost only its key.
      */
-    public FoundingView enter(String name, EnterRequest request) {
+    public FoundingView enter(String name, EnterRequest request) throws InterruptedException {
         ClusterImage image = leader.readyImage();
-        NodeView view = leader.clientOf(request.httpAddress()).node();
-        if (!view.name().equals(name)) {
-            throw new MirachException(
-                    ErrorCode.CONFLICT,
-                    request.httpAddress() + " is the address of node '" + view.name() + "'");
-        }
+        NodeView view = ConnectBack.to(name, leader.clientOf(request.httpAddress()));
         Optional<StorageNode> known = Optional.ofNullable(image.nodes().get(name));
+        if (known.isPresent() && !view.initialised()) {
+            // A used token can be repeated, and is then not checked again.
+            leader.awaitObserved();
+            KnownNode.requireNeeded(
+                    name,
+                    neededDisks(known.get()),
+                    view.dataDirs().stream().flatMap(dir -> dir.id().stream()).toList());
+        }
         if (!view.initialised()
                 || known.filter(node -> node.duty().state() != NodeDuty.State.JOINING).isEmpty()) {
             add(new AddNodeRequest(request.httpAddress(), known.isPresent()));
         }
         return new FoundingView(image.clusterId(), 0, List.of());
+    }
+
+    /** Whether {@link #neededDisks} would answer without waiting for heartbeats. */
+    public boolean knowsNeededDisks(String node) {
+        return statusAdmin.isSettled(node);
+    }
+
+    /** Those of a node's data dirs without which a group has no quorum now. */
+    public List<UUID> neededDisks(StorageNode node) throws InterruptedException {
+        List<Survival.Group> groups = statusAdmin.survival(node.name());
+        ClusterImage image = leader.readyImage();
+        return groups.stream()
+                .filter(group -> !group.survives())
+                .map(
+                        group ->
+                                group.placementGroup()
+                                        .map(image.placementGroups()::get)
+                                        .map(PlacementGroup::replicaSet)
+                                        .orElse(image.metaReplicas()))
+                .flatMap(set -> set.replicas().stream())
+                .map(Replica::dataDir)
+                .filter(id -> node.dataDirs().stream().anyMatch(dir -> dir.id().equals(id)))
+                .distinct()
+                .toList();
     }
 
     private void requireRelease(NodeView view) {

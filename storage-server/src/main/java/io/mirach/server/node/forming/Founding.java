@@ -125,7 +125,10 @@ final class Founding {
                                     Map.of(config.httpAddress().toString(), digest))
                             .text());
         }
-        return goOn(new Plan(request, security, before.entered()), codes);
+        Map<String, String> entered = new LinkedHashMap<>(before.entered());
+        // The address may have been corrected since the first call.
+        entered.replace(config.name(), config.httpAddress().toString());
+        return goOn(new Plan(request, security, entered), codes);
     }
 
     private Plan first(FoundRequest request, KeyPair key, String digest) {
@@ -149,7 +152,9 @@ final class Founding {
                 now ->
                         new JoinCheckView(
                                 now.security().promised(request.secret(), clock.millis()),
-                                List.copyOf(now.entered().values())));
+                                List.copyOf(now.entered().values()),
+                                Optional.of(now.security().trust().clusterId()),
+                                Optional.empty()));
     }
 
     Optional<JoinView> redeem(JoinRequest request) {

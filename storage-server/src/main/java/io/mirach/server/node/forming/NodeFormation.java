@@ -3,6 +3,7 @@ package io.mirach.server.node.forming;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.InitRequest;
+import io.mirach.admin.NodeView;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.EnterRequest;
 import io.mirach.admin.access.FoundRequest;
@@ -16,8 +17,10 @@ import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.ClusterFormation;
+import io.mirach.server.admin.node.ConnectBack;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.dir.NodeIdentity;
 import io.mirach.tls.JoinCode;
@@ -25,7 +28,9 @@ import io.mirach.tls.Keyring;
 import java.io.IOException;
 import java.security.PublicKey;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** The ways of a node into a cluster. Blocks. Thread-safe. */
 public final class NodeFormation implements ClusterFormation {
@@ -91,6 +96,7 @@ public final class NodeFormation implements ClusterFormation {
             throw new MirachException(ErrorCode.CONFLICT, "this code is from this very node")
                     .withRemedy("use it on the node that is to join");
         }
+        requireFit(code, Sha256.ofKey(key));
         JoinView joined =
                 MachineJoin.redeem(
                         code,
@@ -111,6 +117,29 @@ public final class NodeFormation implements ClusterFormation {
                 .enter(new EnterRequest(config.httpAddress().toString()));
     }
 
+    /** Before the token is used, since that revokes the key of the node that it replaces. */
+    private void requireFit(JoinCode code, String key) {
+        JoinCheckView invited;
+        try {
+            invited = MachineJoin.check(code);
+        } catch (MirachException e) {
+            if (e.code().handling() != ErrorCode.Handling.FAIL || e.code() == ErrorCode.INTERNAL) {
+                throw e;
+            }
+            // This node may have used the token before, or the cluster is too old for the check.
+            return;
+        }
+        // Redeeming refuses the disks of another cluster.
+        if (identity.clusterId().isEmpty() || identity.clusterId().equals(invited.clusterId())) {
+            NodeView own = identity.view();
+            List<UUID> kept = own.dataDirs().stream().flatMap(dir -> dir.id().stream()).toList();
+            invited.node()
+                    .filter(known -> known.name().equals(config.name()))
+                    .ifPresent(
+                            known -> known.requireFit(Optional.of(key), kept, !own.initialised()));
+        }
+    }
+
     @Override
     public Optional<JoinView> redeem(JoinRequest request) {
         return founding.redeem(request);
@@ -123,6 +152,13 @@ public final class NodeFormation implements ClusterFormation {
 
     @Override
     public Optional<FoundingView> enter(String node, EnterRequest request) {
+        if (founding.isUnderWay()) {
+            ConnectBack.to(
+                    node,
+                    new AdminClient(
+                            List.of(HttpEndpoint.parse(request.httpAddress())),
+                            security.credentials()));
+        }
         return founding.enter(node, request);
     }
 
@@ -137,7 +173,7 @@ public final class NodeFormation implements ClusterFormation {
                                     missing,
                                     missing == 1 ? "node" : "nodes",
                                     String.join(", ", plan.orElseThrow().entered().keySet())),
-                    "on each missing node, run one of the join commands that this node has printed; 'mirach cluster init --nodes "
+                    "on each missing node, run one of the join commands that this node has printed; 'mirach setup --nodes "
                             + plan.orElseThrow().wanted().nodes()
                             + "' replaces them with new ones");
         }
