@@ -1,7 +1,11 @@
 package io.mirach.ops.doctor;
 
 import io.mirach.cli.ByteSize;
+import io.mirach.ops.disk.DiskPreparation;
+import io.mirach.ops.disk.NodeHost;
 import io.mirach.ops.doctor.Finding.Check;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.node.dir.NodeDir;
 import io.mirach.server.store.space.FreeSpace;
 import java.io.IOException;
@@ -20,6 +24,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -41,17 +46,90 @@ final class DiskChecks {
 
     private DiskChecks() {}
 
+    /** Checks a block device as setup does, and a directory as {@link #checkIfMounted} does. */
+    static List<Finding> checkDisks(NodeHost host, List<Path> disks) {
+        List<Finding> findings = new ArrayList<>();
+        List<Path> dirs = new ArrayList<>();
+        for (Path disk : disks) {
+            if (DiskPreparation.isDevice(disk)) {
+                findings.add(Probes.bounded(() -> device(host, disk), hangs(disk)).join());
+            } else if (disk.startsWith("/dev")
+                    && Files.notExists(disk)
+                    && !disk.startsWith("/dev/shm")) {
+                findings.add(
+                        Check.DEVICE.error(
+                                disk, "there is no such device", "'lsblk -p' lists the devices"));
+            } else {
+                dirs.add(disk);
+            }
+        }
+        findings.addAll(checkIfMounted(host, dirs));
+        return findings;
+    }
+
+    private static Finding device(NodeHost host, Path device) {
+        try {
+            return Check.DEVICE.ok(device, DiskPreparation.describeDevice(host, device));
+        } catch (MirachException refusal) {
+            return Check.DEVICE
+                    .warn(
+                            device,
+                            String.valueOf(refusal.getMessage()),
+                            refusal.remedy()
+                                    .replace("add --wipe", "give setup or join the option --wipe"))
+                    .errorIf(refusal.code() != ErrorCode.FORBIDDEN);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return hangs(device);
+        }
+    }
+
+    /** A bare mount point says nothing about its disk. */
+    static List<Finding> checkIfMounted(NodeHost host, List<Path> dataDirs) {
+        List<Finding> findings = new ArrayList<>();
+        List<Path> mounted = new ArrayList<>();
+        for (Path dir : dataDirs) {
+            Optional<Path> point = unmountedAbove(host, dir);
+            if (point.isEmpty()) {
+                mounted.add(dir);
+            } else {
+                findings.add(
+                        Check.FILE_SYSTEM.error(
+                                dir,
+                                point.get() + " is listed in /etc/fstab, but is not mounted",
+                                "run 'mount "
+                                        + point.get()
+                                        + "'. If the disk is lost, replace it: see docs/nodes.md"));
+            }
+        }
+        findings.addAll(check(mounted));
+        return findings;
+    }
+
+    /** Empty also if the disk hangs. */
+    static Optional<Path> unmountedAbove(NodeHost host, Path dir) {
+        return Probes.bounded(() -> lookAbove(host, dir), Optional.<Path>empty()).join();
+    }
+
+    private static Optional<Path> lookAbove(NodeHost host, Path dir) {
+        try {
+            return host.unmountedAbove(Files.exists(dir) ? dir.toRealPath() : dir.toAbsolutePath());
+        } catch (IOException leftToTheOtherChecks) {
+            return Optional.empty();
+        }
+    }
+
+    private static Finding hangs(Path disk) {
+        return Check.FSYNC.error(
+                disk, "the disk did not answer within " + Probes.TIMEOUT_SECONDS + " s", LOOK);
+    }
+
     static List<Finding> check(List<Path> dataDirs) {
         Map<Object, Path> devices = new ConcurrentHashMap<>();
         List<Finding> findings = new ArrayList<>();
         // One at a time: directories on the same disk would slow each other's syncs.
         for (Path dir : dataDirs) {
-            Finding hangs =
-                    Check.FSYNC.error(
-                            dir,
-                            "the disk did not answer within " + Probes.TIMEOUT_SECONDS + " s",
-                            LOOK);
-            findings.addAll(Probes.bounded(() -> check(dir, devices), List.of(hangs)).join());
+            findings.addAll(Probes.bounded(() -> check(dir, devices), List.of(hangs(dir))).join());
         }
         return findings;
     }

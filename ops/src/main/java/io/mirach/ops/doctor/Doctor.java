@@ -1,6 +1,7 @@
 package io.mirach.ops.doctor;
 
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.ops.disk.NodeHost;
 import io.mirach.ops.doctor.Finding.Check;
 import io.mirach.protocol.HttpEndpoint;
 import java.nio.file.Path;
@@ -13,6 +14,8 @@ import java.util.stream.Stream;
  * safe while the service runs. Each call blocks, for some seconds if a node does not answer.
  */
 public final class Doctor {
+    static final NodeHost HOST = new NodeHost(Path.of("/"), "mirach");
+
     private Doctor() {}
 
     /**

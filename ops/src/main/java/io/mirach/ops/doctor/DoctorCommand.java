@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "doctor",
         description = {
-            "Check this machine's network, clock, disks and limits.",
+            "Check this machine's services, network, clock, disks and limits.",
             "Run it as root on each node and gateway. Without --bundle, it exits with 6 if a check reports an error. See docs/doctor.md."
         },
         sortOptions = false,
@@ -44,7 +44,7 @@ import picocli.CommandLine.Spec;
             "",
             "Examples:",
             "  mirach doctor",
-            "  mirach doctor --disk /disks/1 --peer 10.0.0.1",
+            "  mirach doctor --disk /dev/nvme1n1 --peer 10.0.0.1",
             "  mirach doctor --bundle"
         })
 final class DoctorCommand implements Callable<Integer> {
@@ -67,8 +67,8 @@ final class DoctorCommand implements Callable<Integer> {
 
     @Option(
             names = "--disk",
-            paramLabel = "DIR",
-            description = "Check this directory as a data directory; repeatable.")
+            paramLabel = "DISK",
+            description = "Check this block device or directory as a node's disk; repeatable.")
     List<Path> disks = new ArrayList<>();
 
     @Option(
@@ -229,7 +229,7 @@ final class DoctorCommand implements Callable<Integer> {
                             Comparator.comparing(Peer::member)
                                     .thenComparing(known -> known.dataPorts().size())));
         }
-        findings.addAll(DiskChecks.check(disks));
+        findings.addAll(DiskChecks.checkDisks(Doctor.HOST, disks));
         findings.addAll(PeerChecks.check(List.copyOf(nodes.values())));
         findings.addAll(Doctor.timeSync(Programs::systemd));
         return Report.of(findings);

@@ -30,7 +30,9 @@ public record Finding(
         PORTS,
         MTU,
         CLOCK,
-        ASYNC_IO;
+        ASYNC_IO,
+        SERVICE,
+        DEVICE;
 
         Finding ok(Object subject, String detail) {
             return new Finding(this, Severity.OK, subject.toString(), detail, "");

@@ -5,7 +5,6 @@ import io.mirach.cli.ByteSize;
 import io.mirach.ops.doctor.Finding.Check;
 import io.mirach.server.store.StoreMemory;
 import java.lang.management.ManagementFactory;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,18 +50,8 @@ record Limits(String service, Limit memory, Limit descriptors) {
     }
 
     private static Map<String, String> settings(String unit, Programs systemd) {
-        Map<String, String> settings = new HashMap<>();
-        systemd.output(
-                        "systemctl",
-                        "show",
-                        "--property=LoadState,Slice,MemoryMax,MemoryHigh,LimitNOFILE",
-                        "--",
-                        unit)
-                .orElse("")
-                .lines()
-                .map(line -> line.split("=", 2))
-                .filter(pair -> pair.length == 2)
-                .forEach(pair -> settings.put(pair[0], pair[1]));
+        Map<String, String> settings =
+                systemd.properties(unit, "LoadState,Slice,MemoryMax,MemoryHigh,LimitNOFILE");
         return "loaded".equals(settings.get("LoadState")) ? settings : Map.of();
     }
 

@@ -5,12 +5,26 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /** Runs the system's programs, without a shell. */
 interface Programs {
     /** Returns the standard output; empty if the program is missing, fails or takes too long. */
     Optional<String> output(String... words);
+
+    /** Those that systemd shows for a unit; none without systemd. */
+    default Map<String, String> properties(String unit, String names) {
+        Map<String, String> properties = new HashMap<>();
+        output("systemctl", "show", "--property=" + names, "--", unit)
+                .orElse("")
+                .lines()
+                .map(line -> line.split("=", 2))
+                .filter(pair -> pair.length == 2)
+                .forEach(pair -> properties.put(pair[0], pair[1]));
+        return properties;
+    }
 
     /** Runs a program only if systemd has booted this machine. */
     static Optional<String> systemd(String... words) {

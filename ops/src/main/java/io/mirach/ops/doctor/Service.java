@@ -11,18 +11,16 @@ import io.mirach.gateway.GatewayConfig;
 import io.mirach.gateway.GatewayConfigFile;
 import io.mirach.model.ClusterImage;
 import io.mirach.nbd.NbdAddress;
+import io.mirach.ops.disk.DiskOwner;
 import io.mirach.ops.doctor.Finding.Check;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
-import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.config.NodeConfigFile;
-import io.mirach.server.node.dir.MapCache;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -101,7 +99,15 @@ sealed interface Service {
                                     config.chunks().readerThreads())
                             .check(AsyncIo.SETTINGS, runs));
             findings.addAll(OwnPorts.check(listen, runs));
-            findings.addAll(DiskChecks.check(config.dataDirs()));
+            findings.addAll(DiskChecks.checkIfMounted(Doctor.HOST, config.dataDirs()));
+            // The service's user must have no access to a bare mount point.
+            List<Path> mounted =
+                    config.dataDirs().stream()
+                            .filter(dir -> DiskChecks.unmountedAbove(Doctor.HOST, dir).isEmpty())
+                            .toList();
+            findings.addAll(
+                    UnitChecks.of(file, Programs::systemd)
+                            .check(runs, config.security().stateDir(), mounted));
             return findings;
         }
 
@@ -113,7 +119,7 @@ sealed interface Service {
                                     config.dataDirs(),
                                     dir ->
                                             Probes.bounded(
-                                                            () -> keptMap(dir),
+                                                            () -> DiskOwner.keptMap(dir),
                                                             Optional.<ClusterImage>empty())
                                                     .join())
                             .stream()
@@ -128,22 +134,6 @@ sealed interface Service {
                             "no data directory has a readable cluster map, so the other nodes are unknown",
                             "run the command as root once the cluster has formed, or name nodes with --peer"));
             return Peer.ofContacts(config.endpoints(), true);
-        }
-
-        private static Optional<ClusterImage> keptMap(Path dir) {
-            Path topology = dir.resolve(MapCache.TOPOLOGY);
-            try {
-                return Optional.ofNullable(
-                        Json.mapper()
-                                .readValue(
-                                        Files.readAllBytes(
-                                                Files.exists(topology)
-                                                        ? topology
-                                                        : dir.resolve(MapCache.WHOLE)),
-                                        ClusterImage.class));
-            } catch (IOException unreadable) {
-                return Optional.empty();
-            }
         }
 
         AdminClient client() {
@@ -189,7 +179,11 @@ sealed interface Service {
                             Limits.of("mirach-" + name(), Programs::systemd).checkGateway());
             // A user who cannot see the gateway's lock would take its own ports for a conflict.
             if (Files.isExecutable(config.stateDir()) || Files.notExists(config.stateDir())) {
-                findings.addAll(OwnPorts.check(listen, OwnPorts.gatewayRuns(config.stateDir())));
+                boolean runs = OwnPorts.gatewayRuns(config.stateDir());
+                findings.addAll(OwnPorts.check(listen, runs));
+                findings.addAll(
+                        UnitChecks.of(file, Programs::systemd)
+                                .check(runs, Optional.of(config.stateDir()), List.of()));
             }
             return findings;
         }
