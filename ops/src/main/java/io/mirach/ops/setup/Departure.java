@@ -11,6 +11,7 @@ import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.dir.NodeDir;
+import io.mirach.server.node.forming.NodeFormation;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import java.io.IOException;
@@ -54,7 +55,12 @@ record Departure(String node, List<Path> dataDirs, Optional<Cluster> cluster) {
                         ? config.get().security().stateDir()
                         : Optional.of(service.stateDir());
         Keyring keyring = stateDir.map(Keyring::open).orElse(Keyring.NONE);
-        boolean mayBeMember = false;
+        boolean hasJoined =
+                keyring.trust().isPresent()
+                        && Files.notExists(
+                                stateDir.orElseThrow().resolve(NodeFormation.FOUNDING_FILE));
+        // A directory that the administrator mounts looks empty while its disk is away.
+        boolean mayBeMember = hasJoined && !points.containsAll(dirs);
         for (Path dir : dirs) {
             mayBeMember |=
                     NodeDir.idAt(dir).isPresent()

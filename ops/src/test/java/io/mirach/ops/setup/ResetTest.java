@@ -93,6 +93,20 @@ class ResetTest {
     }
 
     @Test
+    void anEmptyDirectoryMayBeAMembersDiskThatIsNotMounted() throws IOException {
+        Path byHand = Files.createDirectory(host.file("/encrypted"));
+        Files.delete(disk.resolve("mirach-dir.json"));
+        Files.writeString(host.file("/etc/fstab"), OWN_LINE);
+        Files.writeString(
+                host.file("/etc/mirach/node.yaml"),
+                ManagedConfig.text(
+                        new NodeSetup(host.machine(), new NodeOptions())
+                                .settings("n1", List.of(byHand), "192.0.2.1")));
+
+        assertThatThrownBy(() -> reset(false, Reset.Kind.NODE)).hasMessageContaining("cannot tell");
+    }
+
+    @Test
     void aMemberMustBeOkToStop() {
         departure(() -> new LossView("n1", true, 0, List.of())).requireSpare();
         refused(ErrorCode.UNAUTHENTICATED).requireSpare();

@@ -2,8 +2,8 @@ package io.mirach.ops.csi.backup;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.Routes;
+import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ReadCommand;
@@ -43,7 +43,9 @@ public final class ClaimBackupsCommand extends ReadCommand<List<ClaimChain>> {
     @Override
     protected List<ClaimChain> fetch(AdminClient admin) {
         String prefix = only.map(text -> text + "/").orElse("");
-        return ClaimChain.in(new BackupClient(admin).storedChains(store), spec.commandLine().getErr()).stream()
+        return ClaimChain.in(
+                        new BackupClient(admin).storedChains(store), spec.commandLine().getErr())
+                .stream()
                 .filter(each -> (each.claim() + "/").startsWith(prefix))
                 .toList();
     }
