@@ -101,19 +101,11 @@ final class Search {
 
     /** The log of a reverted cluster lacks backups, which may show a split brain. */
     private Candidate withNewestStored(Candidate own) {
-        long storedAtMs =
-                reader(own.chain())
-                        .summary(records, source::equals)
-                        .candidate()
-                        .map(Candidate::newestAtMs)
-                        .orElse(0L);
-        return new Candidate(
-                own.chain(),
-                own.name(),
-                own.project(),
-                own.terms(),
-                Math.max(own.newestAtMs(), storedAtMs),
-                own.record());
+        return reader(own.chain())
+                .summary(records, source::equals)
+                .candidate()
+                .map(stored -> own.lastingUntil(stored.newestAtMs()))
+                .orElse(own);
     }
 
     private ListedChain reader(UUID id) {

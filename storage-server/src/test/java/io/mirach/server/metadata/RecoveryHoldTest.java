@@ -293,6 +293,12 @@ class RecoveryHoldTest {
         assertThat(listed.get(30, TimeUnit.SECONDS)).isEqualTo(stored);
 
         thread.execute(() -> leader.restore("db"));
+        // The chain that continues it has no backup in the store either.
+        UUID next = site.chain(db).id();
+        assertThat(next).isNotEqualTo(chain);
+        assertThat(leader.question().job())
+                .isEqualTo(new BackupJob.ListBackups(site.backups().store("paris"), next));
+        leader.answer(List.of());
         leader.answer(stored);
         assertThat(leader.question().job())
                 .isEqualTo(

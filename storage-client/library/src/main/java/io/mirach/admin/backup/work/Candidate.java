@@ -32,6 +32,11 @@ public record Candidate(
     // So many fit into a problem's message.
     private static final int MAX_LISTED = 6;
 
+    /** With a backup at that time, unless it has a later one. */
+    public Candidate lastingUntil(long atMs) {
+        return new Candidate(chain, name, project, terms, Math.max(newestAtMs, atMs), record);
+    }
+
     /**
      * The chains of the volume that had the name last, the current one first. Fails with CONFLICT
      * unless exactly one is current.
