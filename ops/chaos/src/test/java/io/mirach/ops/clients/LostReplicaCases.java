@@ -43,13 +43,6 @@ abstract class LostReplicaCases {
         byte[] flipped = Files.readAllBytes(segment);
         cluster.startNode(3);
         await().atMost(SOON).untilAsserted(() -> assertThat(keptAside(cluster)).hasSize(1));
-        // Made anew already, it may have a segment of that name.
-        assertThat(keptAside(cluster).get(0).resolve("current").resolve(segment.getFileName()))
-                .hasBinaryContent(flipped);
-        assertThat(segment)
-                .satisfiesAnyOf(
-                        gone -> assertThat(gone).doesNotExist(),
-                        anew -> assertThat(Files.readAllBytes(anew)).isNotEqualTo(flipped));
 
         // It serves all along.
         assertHolds(cluster, 1);
@@ -68,7 +61,15 @@ abstract class LostReplicaCases {
         cluster.startNode(3);
         awaitHealthy(cluster);
         assertHolds(cluster, 3);
+        // Only now does the folder keep its name: it is renamed when the new replica is there.
         assertThat(keptAside(cluster)).hasSize(1);
+        assertThat(keptAside(cluster).get(0).resolve("current").resolve(segment.getFileName()))
+                .hasBinaryContent(flipped);
+        // Made anew already, it may have a segment of that name.
+        assertThat(segment)
+                .satisfiesAnyOf(
+                        gone -> assertThat(gone).doesNotExist(),
+                        anew -> assertThat(Files.readAllBytes(anew)).isNotEqualTo(flipped));
     }
 
     private static void awaitHealthy(TestCluster cluster) {
@@ -85,9 +86,8 @@ abstract class LostReplicaCases {
     }
 
     private static List<Path> keptAside(TestCluster cluster) throws IOException {
-        try (Stream<Path> files = Files.walk(cluster.dir(), 6)) {
-            return files.filter(Files::isDirectory)
-                    .filter(file -> file.getFileName().toString().matches("(lost|replaced)-.*"))
+        try (Stream<Path> files = Files.list(cluster.node(3).dataDir().resolve("raft"))) {
+            return files.filter(file -> file.getFileName().toString().matches("(lost|replaced)-.*"))
                     .toList();
         }
     }
