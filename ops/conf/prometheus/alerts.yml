@@ -25,7 +25,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'No meta leader tells the health of the cluster'
+          summary: 'No metadata leader reports the health of the cluster'
           remedy: 'mirach status'
 
       - alert: MirachClusterDown

@@ -36,7 +36,7 @@ tests:
         eval_time: 13m
         exp_alerts:
           - exp_labels: {severity: critical, job: mirach}
-            exp_annotations: {summary: 'No meta leader tells the health of the cluster', remedy: 'mirach status'}
+            exp_annotations: {summary: 'No metadata leader reports the health of the cluster', remedy: 'mirach status'}
 
   - interval: 1m
     input_series:

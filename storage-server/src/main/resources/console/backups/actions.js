@@ -99,7 +99,7 @@ const backUp = ({ id, store, volume, together }) =>
     verb: "Back up",
     about: "The backup is retained according to the schedule's shortest rule.",
     plan: () => ({
-      orders: [order(mirach("backup now", [`${store}/${volume}`]), post(v1`/backup-chains/${id}/backups`))],
+      orders: [order(mirach("backup create", [`${store}/${volume}`]), post(v1`/backup-chains/${id}/backups`))],
       done: `Requested a backup of ${volume}`,
     }),
   }));

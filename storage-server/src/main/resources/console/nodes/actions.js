@@ -28,7 +28,7 @@ export function nodeActions(node) {
         "End maintenance",
         `End the maintenance of ${name}`,
         "The node can lead placement groups again. If it stays down, its replicas are rebuilt elsewhere.",
-        order(mirach("node maintain", [name], { end: true }), post(path, { maintenanceMs: 0 })),
+        order(mirach("node maintenance", [name], { end: true }), post(path, { maintenanceMs: 0 })),
         `Ended the maintenance of ${name}`,
       ),
     node.duty === "DRAINING"
@@ -65,7 +65,7 @@ const maintain = ({ name, maintenanceLeftMs }) =>
         return {
           orders: [
             order(
-              mirach("node maintain", [name], { for: writeTime(maintenanceMs), force: !safe }),
+              mirach("node maintenance", [name], { for: writeTime(maintenanceMs), force: !safe }),
               post(v1`/nodes/${name}/duty`, { maintenanceMs }),
             ),
           ],

@@ -45,7 +45,7 @@ const pause = action("Pause rebalancing", "MAINTAIN", () => ({
   fields: [{ name: "now", title: "Also cancel the moves in progress", kind: "box" }],
   plan: ({ now }) => ({
     orders: [
-      order(mirach("levelling pause", [], { now: !!now }), post(v1`/levelling`, { state: now ? "STOPPED" : "PAUSED" })),
+      order(mirach("rebalance pause", [], { now: !!now }), post(v1`/levelling`, { state: now ? "STOPPED" : "PAUSED" })),
     ],
     done: "Rebalancing is paused",
   }),
@@ -56,7 +56,7 @@ const resume = action("Resume rebalancing", "MAINTAIN", () => ({
   verb: "Resume",
   about: "Replicas move from fuller disks to emptier ones, after any repair.",
   plan: () => ({
-    orders: [order(mirach("levelling resume", []), post(v1`/levelling`, { state: "ON" }))],
+    orders: [order(mirach("rebalance resume", []), post(v1`/levelling`, { state: "ON" }))],
     done: "Rebalancing has resumed",
   }),
 }));

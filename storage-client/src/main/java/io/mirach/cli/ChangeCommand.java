@@ -91,7 +91,7 @@ public abstract class ChangeCommand implements Callable<Integer> {
     }
 
     private static final String ORDER_STANDS =
-            "an order that was given stands; see 'mirach status'";
+            "a request that was sent may still take effect; see 'mirach status'";
 
     private Optional<OrderlyEnd> end = Optional.empty();
 
@@ -145,7 +145,8 @@ public abstract class ChangeCommand implements Callable<Integer> {
 
     protected static MirachException timedOut(String what, Duration limit) {
         return new MirachException(ErrorCode.TIMEOUT, what + " within " + limit.toSeconds() + " s")
-                .withRemedy("see 'mirach status'; the order stands, so it may yet happen");
+                .withRemedy(
+                        "see 'mirach status'; the request was accepted, so it may still complete");
     }
 
     private AdminClient taskClient(ClusterChoice choice) {

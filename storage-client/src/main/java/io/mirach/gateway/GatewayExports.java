@@ -79,7 +79,7 @@ final class GatewayExports implements ExportCatalog {
                     if (!isAvailable(now) && (now != null || volume.isAttached())) {
                         volume.withdraw("the volume is gone");
                     } else if (volume.isOrdered() && !isOrdered(image, id)) {
-                        volume.withdraw("it is no longer ordered");
+                        volume.withdraw("it is no longer assigned to this gateway");
                     } else if (now != null && now.lifecycle().size().reconnect()) {
                         volume.reconnectFor(now.sizeBytes());
                     }

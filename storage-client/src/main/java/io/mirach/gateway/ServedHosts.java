@@ -105,7 +105,7 @@ final class ServedHosts implements SubsystemCatalog {
     }
 
     private Subsystem subsystem(ClusterImage image, Volume volume, HostOrder order) {
-        LOG.info("ordered to serve {} {} to {}", volume.name(), order.mode(), order.host());
+        LOG.info("assigned to serve {} {} to {}", volume.name(), order.mode(), order.host());
         onChange.run();
         return new Subsystem(
                 new Subsystem.Names(
@@ -119,7 +119,7 @@ final class ServedHosts implements SubsystemCatalog {
 
     private void withdraw(Subsystem subsystem, ClusterImage image) {
         LOG.info("serves {} no more", subsystem);
-        subsystem.end("its order was withdrawn");
+        subsystem.end("its mapping was revoked");
         if (!image.volumes().containsKey(subsystem.order().volume())) {
             metrics.forget(subsystem.names().volume());
         }

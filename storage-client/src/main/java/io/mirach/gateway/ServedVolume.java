@@ -87,7 +87,7 @@ final class ServedVolume {
         order = number;
         fenced = false;
         mode = wanted;
-        LOG.info("ordered to serve {} {}", name, wanted);
+        LOG.info("assigned to serve {} {}", name, wanted);
         ensureAttached(mode).thenRun(served);
     }
 
@@ -163,7 +163,7 @@ final class ServedVolume {
                     new MirachException(
                             ErrorCode.FENCED,
                             takenBecause.orElse(name + " was taken from this gateway")
-                                    + "; order it anew to attach it again"));
+                                    + "; attach it again to resume"));
         }
         opening++;
         CompletableFuture<AttachedVolume> attaching = ensureAttached(mode);

@@ -199,7 +199,7 @@ final class ChapExchange {
         Optional<ChapSecret> own =
                 matching.values().stream().flatMap(each -> each.controller().stream()).findFirst();
         if (own.isEmpty()) {
-            return fail(FAILED, "the host asks for a controller secret, and its order has none");
+            return fail(FAILED, "the host asks for a controller secret, and its mapping has none");
         }
         byte[] proof = response(own.get(), augment.apply(theirs), reply.getIntLE(12), false);
         return expect(SUCCESS2, header(SUCCESS1).setByte(8, 1).writeBytes(proof));

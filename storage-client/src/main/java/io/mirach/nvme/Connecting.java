@@ -132,7 +132,7 @@ final class Connecting implements Queue {
                     command,
                     request.queueId() == 0 ? Status.NO_SUCH_SUBSYSTEM : Status.INVALID_CONNECT,
                     IN_DATA | SUBSYSTEM_AT,
-                    "no order for its subsystem names this gateway");
+                    "no mapping for its subsystem names this gateway");
         } else if (request.queueId() == 0 && request.controllerId() != ANY_CONTROLLER) {
             refuse(
                     command,
@@ -144,13 +144,17 @@ final class Connecting implements Queue {
         } else if (!subsystem.order().host().equals(request.host())) {
             refuse(command, Status.INVALID_HOST, 0, "it is not the host of " + subsystem);
         } else if (!connection.peer().hasAddressIn(subsystem.order())) {
-            refuse(command, Status.INVALID_HOST, 0, "its address is not in the order " + subsystem);
+            refuse(
+                    command,
+                    Status.INVALID_HOST,
+                    0,
+                    "its address is not in the mapping " + subsystem);
         } else if (!connection.limits().allow(subsystem.order())) {
             refuse(
                     command,
                     Status.INVALID_HOST,
                     0,
-                    "this gateway requires authentication, and the order "
+                    "this gateway requires authentication, and the mapping "
                             + subsystem
                             + " has no secret");
         } else {

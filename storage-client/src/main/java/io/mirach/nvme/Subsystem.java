@@ -116,7 +116,7 @@ public final class Subsystem {
         sizeBytes = nowSizeBytes;
         for (Controller controller : controllers) {
             if (!controller.isAdmittedBy(now)) {
-                disconnect(controller, "its address is no longer in the order");
+                disconnect(controller, "its address is no longer in the mapping");
             } else if (resized) {
                 controller.notice(Controller.Notice.NAMESPACE_CHANGED);
             }

@@ -81,8 +81,8 @@ final class KnownDigests {
             err.println(
                     "warning: the digest that was recorded for "
                             + name
-                            + " is not that of its content. Earlier increments of this volume may be"
-                            + " wrong: begin with a whole backup, and run 'mirach pg scrub all'");
+                            + " is not that of its content. Earlier incremental exports of this volume may be"
+                            + " wrong: start again with a full export, and run 'mirach pg scrub all'");
             err.flush();
         }
     }

@@ -177,7 +177,7 @@ final class NewVolume {
     }
 
     private String removal() {
-        return "mirach detach %s --force; mirach volume rm %s --now --with-snapshots"
+        return "mirach detach %s --force; mirach volume rm %s --permanent --with-snapshots"
                 .formatted(name, name);
     }
 }

@@ -131,12 +131,12 @@ class ReadCommandsTest extends CliOnFakeServer {
 
                         services
                           nodes        1 of 2 up; down: node-2 (seen 12 s ago)
-                          meta         led by node-1, map version 41
+                          metadata     led by node-1, map version 41
                           gateways     gw up at nbd://127.0.0.1:10809
 
                         storage
                           pgs          3: 2 healthy, 1 degraded
-                          copying      1 replica: 1 GiB done, 3 GiB and 3 min left; 2 waiting
+                          backfill     1 replica: 1 GiB done, 3 GiB and 3 min left; 2 waiting
                           volumes      1, 1 attached; 10 GiB provisioned
                           capacity     3 GiB used, 50 GiB free of 60 GiB raw
 
@@ -218,7 +218,7 @@ class ReadCommandsTest extends CliOnFakeServer {
 
                         volumes provisioned: 10 GiB (thin; each stored block takes its size in every replica)
                         to see what volumes can still write after replication: mirach pool ls
-                        warning: node-2 /d/2 is full: delete volumes ('mirach volume rm NAME --now', 'mirach trash purge NAME') or make its disk larger
+                        warning: node-2 /d/2 is full: delete volumes ('mirach volume rm NAME --permanent', 'mirach trash purge NAME') or make its disk larger
                         """);
     }
 
@@ -339,7 +339,7 @@ class ReadCommandsTest extends CliOnFakeServer {
                         PG   STATE     LEADER  TERM  APPLIED  POOL  LIVE  SCRUBBED   MEMBERS
                         pg1  DEGRADED  node-1     4     1234  -        -  3 d, soon  node-1 (leader), node-2 (34 behind), \
                         node-3 (needs backfill), node-7 (backfill 43 %, 12 MiB/s, 3 min left), \
-                        node-4 (unreachable), node-6 (lost), node-5
+                        node-4 (unreachable), node-6 (quarantined), node-5
                         """);
     }
 
@@ -352,9 +352,9 @@ class ReadCommandsTest extends CliOnFakeServer {
         assertThat(run("node", "ls").out())
                 .isEqualTo(
                         """
-                        NAME    STATE  DUTY         SEEN  REPLICAS  ZONE  RACK  DIRS  HTTP         NATIVE
-                        node-1  UP     in service  0.3 s         4  z1    -        1  127.0.0.1:1  127.0.0.1:2
-                        node-2  DOWN   in service   12 s         4  z1    -        1  127.0.0.1:1  127.0.0.1:2
+                        NAME    STATE  ADMIN STATE   SEEN  REPLICAS  ZONE  RACK  DIRS  HTTP         NATIVE
+                        node-1  UP     in service   0.3 s         4  z1    -        1  127.0.0.1:1  127.0.0.1:2
+                        node-2  DOWN   in service    12 s         4  z1    -        1  127.0.0.1:1  127.0.0.1:2
                         """);
         assertThat(run("gateway", "ls").out())
                 .isEqualTo(
@@ -434,7 +434,7 @@ class ReadCommandsTest extends CliOnFakeServer {
                         List.of("node-1", "node-2"),
                         List.of(NODE_1)));
         assertThat(run("cluster", "show").out())
-                .contains("meta group   node-1, node-2 (leader)\n", "map version  3\n");
+                .contains("metadata     node-1, node-2 (leader)\n", "map version  3\n");
     }
 
     private static SpaceView space(boolean complete) {

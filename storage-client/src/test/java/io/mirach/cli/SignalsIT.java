@@ -66,7 +66,7 @@ class SignalsIT extends CliOnFakeServer {
             assertThat(err.lines().toList())
                     .singleElement()
                     .asString()
-                    .startsWith("ended before it was done: node node-4 goes on being drained; ");
+                    .startsWith("ended before it was done: node node-4 is still draining; ");
         } finally {
             process.destroyForcibly().waitFor();
         }

@@ -105,7 +105,7 @@ class ClusterRecoverIT {
         cluster.start(0);
         write(before, MIB, 1);
         awaitLeaders();
-        assertThat(mirach("cluster recover --dry-run")).contains("has a majority");
+        assertThat(mirach("cluster recover --dry-run")).contains("has a quorum");
         assertThatThrownBy(() -> admin.recoverCluster(new ClusterRecoverRequest(true)))
                 .hasMessageContaining("admin socket");
         String snapshot =
@@ -143,7 +143,7 @@ class ClusterRecoverIT {
                                                         + snapshot
                                                         + "; was resized",
                                                 "volume " + volume + ": was not in the map",
-                                                "a replica of meta group " + metaGroup));
+                                                "a replica of metadata group " + metaGroup));
         await().atMost(SOON)
                 .until(
                         () ->

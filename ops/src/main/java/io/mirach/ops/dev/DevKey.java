@@ -45,7 +45,7 @@ final class DevKey {
                     progress.watch(
                             () -> admin.status().upgrade(),
                             Optional::isPresent,
-                            none -> "waiting for a meta leader",
+                            none -> "waiting for a metadata leader",
                             LIMIT);
             return upgrade.filter(known -> known.level() >= ClusterLevel.BACKUPS).isEmpty()
                     ? Optional.empty()

@@ -68,7 +68,7 @@ record Sandbox(NodeHost host) {
                             directory
                                     + " is prepared, but systemd lets the node write there only after a restart")
                     .withRemedy(
-                            "check with 'mirach can-lose NODE' that a restart is safe, run 'systemctl restart mirach-node', then run this command again");
+                            "check with 'mirach ok-to-stop NODE' that a restart is safe, run 'systemctl restart mirach-node', then run this command again");
         }
     }
 

@@ -9,7 +9,7 @@ public record ClusterRecoverRequest(boolean acceptDataLoss) {
     public ClusterRecoverRequest {
         if (!acceptDataLoss) {
             throw new IllegalArgumentException(
-                    "orders that only the lost members had are lost by this: say that you accept it");
+                    "this loses the configuration changes that only the lost members had: accept that explicitly");
         }
     }
 }

@@ -18,7 +18,8 @@ public record Audience(Optional<String> owner, @HasDefault List<String> clients)
     public Audience {
         clients = clients == null ? List.of() : List.copyOf(clients);
         if (owner.isEmpty() && clients.isEmpty()) {
-            throw new IllegalArgumentException("an audience needs an owner or clients");
+            throw new IllegalArgumentException(
+                    "the allowed clients must include an owner or a certificate");
         }
         if (owner.filter(user -> !USER.matcher(user).matches()).isPresent()) {
             throw new IllegalArgumentException("not a user: '" + owner.get() + "'");

@@ -20,7 +20,7 @@ public record VolumeOption<T>(
                     Boolean.class,
                     false,
                     0,
-                    "whether the leader asks a majority before each read, instead of trusting its"
+                    "whether the leader asks a quorum before each read, instead of trusting its"
                             + " lease");
 
     public static final List<VolumeOption<?>> ALL = List.of(STRICT_READS);

@@ -39,7 +39,7 @@ final class AccessCommands {
                     each.role().word(),
                     each.name(),
                     each.ordersOf()
-                            .map(project -> "orders of " + project)
+                            .map(project -> "restricted to " + project)
                             .or(() -> each.backups().map(yes -> "backups of all"))
                             .orElse(String.join(",", each.projects())),
                     each.outdated() ? "awaits a certificate" : Wording.moment(each.expiresAtMs()));

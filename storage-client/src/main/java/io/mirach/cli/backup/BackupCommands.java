@@ -113,7 +113,7 @@ final class BackupCommands {
             for (ChainView chain : ordered) {
                 out.println(
                         noWait
-                                ? "ordered a backup of " + Source.of(chain)
+                                ? "requested a backup of " + Source.of(chain)
                                 : new JobWatch(spec, backups).backup(chain, chain.lastNumber()));
             }
         }
@@ -171,7 +171,7 @@ final class BackupCommands {
             String what = "backup " + before.number() + " of " + Source.of(chain);
             backups.verify(new BackupId(chain.id(), before.number()));
             if (noWait) {
-                out.println("ordered the verification of " + what);
+                out.println("requested the verification of " + what);
                 return;
             }
             Supplier<BackupView> current =
@@ -185,7 +185,8 @@ final class BackupCommands {
                 throw new MirachException(ErrorCode.BACKUP_DAMAGED, what + " is damaged")
                         .withRemedy(
                                 Source.hasSchedule(chain)
-                                        ? "take a sound one: mirach backup now " + Source.of(chain)
+                                        ? "take a sound one: mirach backup create "
+                                                + Source.of(chain)
                                         : "look for a sound one: mirach backup ls "
                                                 + Source.of(chain));
             }
@@ -219,7 +220,7 @@ final class BackupCommands {
 
         @Override
         protected String check(AdminClient client) {
-            return "sweep " + source;
+            return "prune " + source;
         }
 
         @Override
@@ -233,9 +234,9 @@ final class BackupCommands {
                 }
                 backups.sweep(chain.id());
                 if (!noWait) {
-                    new JobWatch(spec, backups).upkeep("sweeping", chain, now -> !now.upkeep());
+                    new JobWatch(spec, backups).upkeep("pruning", chain, now -> !now.upkeep());
                 }
-                out.println((noWait ? "ordered a sweep of " : "swept ") + what);
+                out.println((noWait ? "requested pruning of " : "pruned ") + what);
             }
         }
     }
@@ -328,14 +329,14 @@ final class BackupCommands {
             ChainView chain = chain(backups);
             String what = what(backups, chain);
             if (!yes) {
-                confirm("This deletes " + what + " for good.", chain.volume());
+                confirm("This deletes " + what + " permanently.", chain.volume());
             }
             if (all) {
                 backups.removeChain(chain.id());
                 out.println("a worker deletes " + what + ", as soon as locks allow");
             } else {
                 backups.remove(new BackupId(chain.id(), number.orElseThrow()));
-                out.println("deleted " + what + "; two sweeps free its space");
+                out.println("deleted " + what + "; two prunes free its space");
             }
         }
     }

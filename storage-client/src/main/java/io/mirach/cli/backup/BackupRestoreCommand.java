@@ -304,7 +304,7 @@ final class BackupRestoreCommand extends ChangeCommand {
 
     @Override
     protected void change(AdminClient admin, PrintWriter out) throws InterruptedException {
-        leaves("what was ordered goes on; see 'mirach backup restores'");
+        leaves("the requested restores continue; see 'mirach backup restores'");
         BackupClient client = new BackupClient(admin);
         if (all) {
             restoreAll(client, plan(admin), out);

@@ -77,7 +77,7 @@ final class StandbyCommands {
                                                 ErrorCode.VOLUME_NOT_READY,
                                                 "standby "
                                                         + member.volume()
-                                                        + " holds no whole backup yet")
+                                                        + " holds no complete backup yet")
                                         .withRemedy("mirach standby ls"));
     }
 

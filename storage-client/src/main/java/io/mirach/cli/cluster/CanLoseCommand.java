@@ -72,7 +72,7 @@ public final class CanLoseCommand extends ReadCommand<LossView> {
     }
 
     private static String shortfall(LossView.Group group) {
-        String name = group.id() == 0 ? "the meta group" : "pg" + group.id();
+        String name = group.id() == 0 ? "the metadata group" : "pg" + group.id();
         // Only a group's leader knows who is current, so none counts while there is no leader.
         if (group.left() == 0) {
             return name

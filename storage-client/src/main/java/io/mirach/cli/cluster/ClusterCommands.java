@@ -229,7 +229,7 @@ public final class ClusterCommands {
             out.println("cluster      " + cluster.clusterId().map(UUID::toString).orElse("-"));
             out.println("map version  " + cluster.mapVersion());
             out.println(
-                    "meta group   "
+                    "metadata     "
                             + cluster.metaNodes().stream()
                                     .map(n -> isLeader(cluster, n) ? n + " (leader)" : n)
                                     .collect(Collectors.joining(", ")));

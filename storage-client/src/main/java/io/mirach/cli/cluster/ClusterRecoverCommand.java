@@ -89,7 +89,7 @@ final class ClusterRecoverCommand extends ChangeCommand {
         if (!discardOld && !acceptDataLoss && !dryRun) {
             throw new MirachException(
                             ErrorCode.INVALID_ARGUMENT,
-                            "orders that only the lost members had are lost by this: look with --dry-run, and say that you accept it")
+                            "this loses the configuration changes that only the lost members had: check with --dry-run, and accept that explicitly")
                     .withRemedy("mirach cluster recover --accept-data-loss");
         }
         return List.of(
@@ -128,9 +128,9 @@ final class ClusterRecoverCommand extends ChangeCommand {
 
     private static String plan(ClusterRecoveryView view) {
         return view.recovered()
-                ? "do nothing: the meta group is recovered already"
+                ? "do nothing: the metadata group is recovered already"
                 : lines(
-                        "recover the meta group from the replica on "
+                        "recover the metadata group from the replica on "
                                 + view.node()
                                 + (view.raisesLevel() ? ", raise the cluster's level" : "")
                                 + ", and detach all volumes",
@@ -166,8 +166,8 @@ final class ClusterRecoverCommand extends ChangeCommand {
                 START_LIMIT);
         progress.tell(
                 view.recovered()
-                        ? "the meta group is recovered already"
-                        : "node " + view.node() + " starts again with the new meta group");
+                        ? "the metadata group is recovered already"
+                        : "node " + view.node() + " starts again with the new metadata group");
         // Until all are back, their placement groups would seem to need a recovery too.
         List<String> away =
                 progress.watch(

@@ -92,7 +92,7 @@ public final class DfCommand extends ReadCommand<DfView> {
                                 + " "
                                 + row.path()
                                 + (row.fill() == DfView.Fill.FULL ? " is full" : " is nearly full")
-                                + ": delete volumes ('mirach volume rm NAME --now', 'mirach trash"
+                                + ": delete volumes ('mirach volume rm NAME --permanent', 'mirach trash"
                                 + " purge NAME') or make its disk larger");
             }
         }

@@ -326,7 +326,7 @@ public final class DiskCommands {
                                         : " is being drained; look with 'mirach disk ls'"));
                 return;
             }
-            leaves(name + " goes on being drained; --cancel takes the order back");
+            leaves(name + " is still draining; --cancel cancels the drain");
             // As long as it takes: it depends on how much there is.
             DiskView last =
                     progress()

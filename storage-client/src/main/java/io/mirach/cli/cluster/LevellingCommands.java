@@ -101,7 +101,7 @@ public final class LevellingCommands {
     }
 
     private static String line(LevellingView view) {
-        return "levelling: " + summary(view).orElse("nothing to move");
+        return "rebalancing: " + summary(view).orElse("nothing to move");
     }
 
     /** Empty if it is on, and has nothing to do. */

@@ -62,7 +62,7 @@ public final class NodeCommands {
                 new Table(
                         "NAME",
                         "STATE",
-                        "DUTY",
+                        "ADMIN STATE",
                         ">SEEN",
                         ">REPLICAS",
                         "ZONE",

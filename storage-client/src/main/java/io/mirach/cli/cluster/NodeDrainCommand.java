@@ -84,9 +84,9 @@ final class NodeDrainCommand extends ChangeCommand {
         leaves(
                 "node "
                         + node
-                        + " goes on being drained; 'mirach node drain "
+                        + " is still draining; 'mirach node drain "
                         + node
-                        + "' looks on, with --cancel it takes the order back");
+                        + "' shows the progress, and with --cancel cancels the drain");
         // As long as it takes: it depends on how much there is.
         NodeSummary last =
                 progress()
@@ -102,7 +102,7 @@ final class NodeDrainCommand extends ChangeCommand {
                                 + " is empty; remove it with 'mirach node remove "
                                 + node
                                 + "'"
-                        : "node " + node + " is not drained any more: the order was taken back");
+                        : "node " + node + " is no longer draining: the drain was cancelled");
     }
 
     private String wording(AdminClient client, NodeSummary now) {
@@ -137,6 +137,6 @@ final class NodeDrainCommand extends ChangeCommand {
                                                 .stream())
                         .findFirst()
                         .orElse("");
-        return (pg.id() == 0 ? "the meta group" : "pg" + pg.id()) + " to " + to + progress;
+        return (pg.id() == 0 ? "the metadata group" : "pg" + pg.id()) + " to " + to + progress;
     }
 }

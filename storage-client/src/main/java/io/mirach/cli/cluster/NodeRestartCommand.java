@@ -178,7 +178,7 @@ final class NodeRestartCommand extends ChangeCommand {
                 "node "
                         + name
                         + " may yet be restarted, and is in maintenance; once it is well, end that"
-                        + " with 'mirach node maintain "
+                        + " with 'mirach node maintenance "
                         + name
                         + " --end'");
         client.setDuty(name, announcement());
@@ -217,7 +217,7 @@ final class NodeRestartCommand extends ChangeCommand {
     private MirachException notRestarted(String node) {
         return timedOut("the command succeeded, but " + node + " did not restart", limit())
                 .withRemedy(
-                        "check that the command restarts this node; then repeat this, or: mirach node maintain "
+                        "check that the command restarts this node; then repeat this, or: mirach node maintenance "
                                 + node
                                 + " --end");
     }
@@ -255,7 +255,7 @@ final class NodeRestartCommand extends ChangeCommand {
                                     + node
                                     + " ended with exit code "
                                     + exitCode)
-                    .withRemedy("mirach node maintain " + node + " --end, once it is well");
+                    .withRemedy("mirach node maintenance " + node + " --end, once it is well");
         }
     }
 }

@@ -39,8 +39,8 @@ record OutageStatus(
     void print(PrintWriter out) {
         out.println("cluster " + clusterId.map(UUID::toString).orElse("-"));
         out.println("  health       " + health);
-        out.println("  meta         no leader, map version " + mapVersion);
-        out.println("  storage      unknown without a meta leader");
+        out.println("  metadata     no leader, map version " + mapVersion);
+        out.println("  storage      unknown without a metadata leader");
         out.println();
         NodeCommands.printNodes(nodes, out);
         printAge(outage, out);

@@ -122,7 +122,7 @@ public final class PgCommands {
         private static String member(PgView.Member member) {
             String condition;
             if (member.lostBecause().isPresent()) {
-                condition = "lost";
+                condition = "quarantined";
             } else if (member.backfill().isPresent()) {
                 condition = Wording.of(member.backfill().get());
             } else if (member.incoming()) {
@@ -135,7 +135,7 @@ public final class PgCommands {
                                 ? "damaged"
                                 : member.damage().blocks() + " blocks damaged";
             } else if (member.unproven().isPresent() && !member.role().equals("UNREACHABLE")) {
-                condition = "unproven" + compared(member.unproven().get());
+                condition = "unverified" + compared(member.unproven().get());
             } else if (member.role().equals("LEADER")) {
                 condition = "leader";
             } else if (!member.role().equals("FOLLOWER")) {

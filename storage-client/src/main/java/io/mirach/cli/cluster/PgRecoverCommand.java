@@ -193,7 +193,7 @@ final class PgRecoverCommand extends ChangeCommand {
         StringBuilder text = new StringBuilder();
         text.append(empty ? "give up what is in " : "recover ")
                 .append(name())
-                .append(empty ? ", and have it begin anew, empty, on " : " from the replica on ")
+                .append(empty ? ", and recreate it empty on " : " from the replica on ")
                 .append(view.survivor().orElseThrow())
                 .append("\n");
         for (RecoveryView.ReplicaLeft replica : view.replicas()) {
@@ -268,7 +268,7 @@ final class PgRecoverCommand extends ChangeCommand {
         }
         out.println(
                 name()
-                        + (empty ? " begins anew, empty, on " : " goes on from the replica on ")
+                        + (empty ? " is recreated empty on " : " goes on from the replica on ")
                         + last.recovery().map(PgView.Recovery::survivor).orElse("?")
                         + "; check the volumes that use it, see 'mirach pg ls --watch' for the"
                         + " other replicas");

@@ -80,7 +80,7 @@ final class PgScrubCommand extends ChangeCommand {
     protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
         client.scrub(body());
         if (noWait) {
-            out.println("the order is given; look with 'mirach pg ls'");
+            out.println("the scrub was requested; check with 'mirach pg ls'");
             return;
         }
         leaves("the scrub goes on; 'mirach pg ls' shows how far it is");

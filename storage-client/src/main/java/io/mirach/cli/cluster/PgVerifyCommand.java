@@ -188,7 +188,7 @@ final class PgVerifyCommand extends ReadCommand<List<VerificationView>> {
             case DIFFERENT ->
                     "'mirach pg scrub pg"
                             + view.pg()
-                            + "' has a replica made anew that differs from a majority. No ordinary"
+                            + "' rebuilds a replica that differs from the majority. No ordinary"
                             + " failure leads to this: to find out why, keep a copy of the data"
                             + " dir of "
                             + nodes(view, State.DIFFERENT);

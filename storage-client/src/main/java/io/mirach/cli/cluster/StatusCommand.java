@@ -119,7 +119,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + " up"
                         + (down.isEmpty() ? "" : "; down: " + down));
         out.println(
-                "  meta         "
+                "  metadata     "
                         + status.metaLeader().map(l -> "led by " + l).orElse("no leader")
                         + ", map version "
                         + status.mapVersion());
@@ -172,7 +172,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + " healthy"
                         + (pgs.degraded() > 0 ? ", " + pgs.degraded() + " degraded" : "")
                         + (pgs.unserved() > 0 ? ", " + pgs.unserved() + " NOT SERVED" : ""));
-        pgs.copying().ifPresent(copying -> out.println("  copying      " + copying(copying)));
+        pgs.copying().ifPresent(copying -> out.println("  backfill     " + copying(copying)));
         status.levelling().ifPresent(view -> printLevelling(view, out));
         out.println(
                 "  volumes      "
@@ -203,7 +203,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
     }
 
     private static void printLevelling(LevellingView view, PrintWriter out) {
-        LevellingCommands.summary(view).ifPresent(text -> out.println("  levelling    " + text));
+        LevellingCommands.summary(view).ifPresent(text -> out.println("  rebalancing  " + text));
         view.moving().stream()
                 .limit(MOVES_SHOWN)
                 .forEach(move -> out.println("               " + LevellingCommands.wording(move)));

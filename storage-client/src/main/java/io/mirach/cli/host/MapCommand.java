@@ -372,7 +372,7 @@ final class MapCommand extends DiskCommand {
             new HostClient(client).withdraw(volume, host.nqn());
         } catch (MirachException also) {
             return failure.withRemedy(
-                    "the order may stand: repeat the command, or run 'mirach unmap " + name + "'");
+                    "the mapping may exist: retry the command, or run 'mirach unmap " + name + "'");
         }
         // The cluster's own remedy would say that the order stands.
         return made.isPresent()

@@ -38,7 +38,7 @@ final class ErasureCommands {
         @Override
         protected void print(List<ErasureView> erasures, PrintWriter out) {
             Table table =
-                    new Table(">ID", "PROJECT", "VOLUME", ">KEYS", ">CHAINS", "ORDERED", "STATE");
+                    new Table(">ID", "PROJECT", "VOLUME", ">KEYS", ">CHAINS", "REQUESTED", "STATE");
             for (ErasureView each : erasures) {
                 table.row(
                         each.id(),

@@ -33,7 +33,7 @@ abstract class ShredCommand extends ChangeCommand {
                     + " command saves a certificate and deletes no volume. If it is interrupted,"
                     + " run it again.";
     private static final String RESUME =
-            "the erasure stays ordered: repeat this command to finish it";
+            "the shredding is still pending: repeat this command to finish it";
 
     @Mixin KeyOptions keys = new KeyOptions();
     @Mixin CertificateFiles files = new CertificateFiles();
@@ -172,7 +172,7 @@ abstract class ShredCommand extends ChangeCommand {
             out.println(
                     "the backups of "
                             + subject()
-                            + " were shredded already, by the order of "
+                            + " were shredded already, at the request of "
                             + Wording.moment(earlier.orderedAtMs()));
             files.save(earlier.id(), backups.certificate(earlier.id()), out);
             return;

@@ -185,8 +185,10 @@ public final class TrashCommands {
         @Override
         protected String check(AdminClient client) {
             return all
-                    ? "delete for good what is in the trash: " + client.trash().size() + " volumes"
-                    : "delete volume " + find(client, name, id).name() + " for good";
+                    ? "permanently delete what is in the trash: "
+                            + client.trash().size()
+                            + " volumes"
+                    : "delete volume " + find(client, name, id).name() + " permanently";
         }
 
         @Override
@@ -196,7 +198,7 @@ public final class TrashCommands {
                 out.println("emptied the trash");
             } else {
                 client.purgeVolume(name, id);
-                out.println("deleted volume " + name + " for good");
+                out.println("deleted volume " + name + " permanently");
             }
         }
     }

@@ -431,7 +431,7 @@ public final class VolumeCommands {
             return "delete volume "
                     + String.join(", ", names)
                     + (withSnapshots ? " with all snapshots" : "")
-                    + (now ? " for good" : "");
+                    + (now ? " permanently" : "");
         }
 
         /** Those go with the volume. */
@@ -457,7 +457,7 @@ public final class VolumeCommands {
                             "deleted volume " + name + "; its blocks stay while clones need them");
                 } else if (now) {
                     client.deleteVolume(name, withSnapshots);
-                    out.println("deleted volume " + name + " for good");
+                    out.println("deleted volume " + name + " permanently");
                 } else {
                     client.trashVolume(name, withSnapshots);
                     out.println(

@@ -131,7 +131,7 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                                 .collect(Collectors.joining(" ")));
         for (ExportView e : v.exports()) {
             out.println(
-                    "ordered at        gateway " + e.gateway() + " (" + Wording.of(e.mode()) + ")");
+                    "exported by       gateway " + e.gateway() + " (" + Wording.of(e.mode()) + ")");
         }
         if (v.attachments().isEmpty()) {
             out.println("attachment        none");

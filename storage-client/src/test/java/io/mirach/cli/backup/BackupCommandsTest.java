@@ -213,7 +213,7 @@ class BackupCommandsTest extends CliOnFakeServer {
                 .on("GET " + CHAIN + "/backups", List.of(backup(1, 0, false)))
                 .on("GET " + CHAIN + "/backups", List.of(backup(1, 5, true)));
         assertThat(mirach("backup verify vm").err())
-                .contains("BACKUP_DAMAGED", "mirach backup now paris/vm");
+                .contains("BACKUP_DAMAGED", "mirach backup create paris/vm");
     }
 
     @Test

@@ -179,14 +179,14 @@ class NodeCommandsTest extends CliOnFakeServer {
                         List.of(
                                 new AdviceView.Item(
                                         StatusView.Health.WARN,
-                                        "node node-4 is empty, as ordered",
+                                        "node node-4 is drained, as requested",
                                         "mirach node remove node-4",
                                         "")),
                         List.of("node-4")));
         assertThat(run("advise").out())
                 .isEqualTo(
                         """
-                        WARN  node node-4 is empty, as ordered
+                        WARN  node node-4 is drained, as requested
                               type: mirach node remove node-4
                         any one of these may be lost now: node-4
                         """);
@@ -240,7 +240,7 @@ class NodeCommandsTest extends CliOnFakeServer {
         assertThat(run.out()).isEmpty();
         assertThat(run.err())
                 .contains("node-4 did not restart within 1 s")
-                .contains("mirach node maintain node-4 --end");
+                .contains("mirach node maintenance node-4 --end");
     }
 
     @Test

@@ -98,10 +98,10 @@ class PgRecoverCommandTest extends CliOnFakeServer {
                 view(
                         Optional.of(
                                 new RecoveryView.Refusal(
-                                        "CONFLICT", "pg3 has a majority", "mirach pg ls"))));
+                                        "CONFLICT", "pg3 has a quorum", "mirach pg ls"))));
         CliRun run = run("pg", "recover", "pg3", "--accept-data-loss", "--yes");
         assertThat(run.exitCode()).isNotZero();
-        assertThat(run.err()).contains("CONFLICT").contains("pg3 has a majority");
+        assertThat(run.err()).contains("CONFLICT").contains("pg3 has a quorum");
         assertThat(server.received()).hasSize(1);
     }
 
@@ -126,11 +126,11 @@ class PgRecoverCommandTest extends CliOnFakeServer {
                 .on(GROUPS, List.of(pg(PgView.Condition.DEGRADED)));
         CliRun look = run("pg", "recover", "pg3", "--empty", "--dry-run");
         assertThat(look.out())
-                .contains("would give up what is in pg3, and have it begin anew, empty, on node-1")
+                .contains("would give up what is in pg3, and recreate it empty on node-1")
                 .contains("read zeroes there: db, vm1");
         CliRun run = run("pg", "recover", "pg3", "--empty", "--accept-data-loss", "--yes");
         assertThat(run.exitCode()).isZero();
-        assertThat(run.out()).contains("pg3 begins anew, empty, on node-1");
+        assertThat(run.out()).contains("pg3 is recreated empty on node-1");
         assertThat(
                         server.received()
                                 .get(server.calls().indexOf(ORDER))

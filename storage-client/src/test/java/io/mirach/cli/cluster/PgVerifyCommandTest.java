@@ -88,7 +88,7 @@ class PgVerifyCommandTest extends CliOnFakeServer {
         CliRun run = run("pg", "verify", "pg1");
         assertThat(run.out())
                 .contains("pg1: DIFFERENT\n  n2: does not hold what the others hold\n")
-                .contains("remedy: 'mirach pg scrub pg1' has");
+                .contains("remedy: 'mirach pg scrub pg1' rebuilds");
         assertThat(run.exitCode()).isEqualTo(ExitCode.UNHEALTHY.number());
     }
 

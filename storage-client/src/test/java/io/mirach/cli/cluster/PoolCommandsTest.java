@@ -83,9 +83,9 @@ class PoolCommandsTest extends CliOnFakeServer {
 
         assertThat(run("levelling", "show").out().lines())
                 .containsExactly(
-                        "levelling: 1 moving, 2 waiting; 5 GiB left, done in about 3 min",
+                        "rebalancing: 1 moving, 2 waiting; 5 GiB left, done in about 3 min",
                         "  pg7 from a /1 to b /2: 1 GiB of 2 GiB left");
-        assertThat(run("levelling", "pause", "--now").out()).startsWith("levelling: paused");
+        assertThat(run("levelling", "pause", "--now").out()).startsWith("rebalancing: paused");
         assertThat(sent()).contains("STOPPED");
     }
 }

@@ -32,7 +32,7 @@ class TrashCommandsTest extends CliOnFakeServer {
                         new CliRun(
                                 0, "deleted volume vm1; to undo: mirach trash restore vm1\n", ""));
         assertThat(run("volume", "rm", "vm2", "--now"))
-                .isEqualTo(new CliRun(0, "deleted volume vm2 for good\n", ""));
+                .isEqualTo(new CliRun(0, "deleted volume vm2 permanently\n", ""));
     }
 
     @Test
@@ -62,6 +62,6 @@ class TrashCommandsTest extends CliOnFakeServer {
         server.on("DELETE /v1/trash", "").on("DELETE /v1/trash/vm1?id=3", "");
         assertThat(run("trash", "purge", "--all").out()).isEqualTo("emptied the trash\n");
         assertThat(run("trash", "purge", "vm1", "--id", "3").out())
-                .isEqualTo("deleted volume vm1 for good\n");
+                .isEqualTo("deleted volume vm1 permanently\n");
     }
 }

@@ -46,7 +46,7 @@ final class AccessRoutes {
     private static void closing(ApiRoutes routes) {
         routes.post(Routes.CLUSTER_SECURE, Permission.AT_THE_NODE)
                 .named("secureCluster", "Give an open cluster a CA and keys")
-                .details("Only the meta leader takes this.")
+                .details("Only the metadata leader takes this.")
                 .first((node, request) -> refuseUnlessLeading(node.member().admin()))
                 .body(ForceRequest.class)
                 .answers(
@@ -88,7 +88,7 @@ final class AccessRoutes {
                 .named("renewOwnToken", "Have the caller's token end one life from now")
                 .answers(RenewalView.class, (admin, request) -> admin.grantAdmin().renewOwnToken());
         routes.post(Routes.GATEWAYS, Permission.ENROL)
-                .named("enrolGateway", "Trust the key of a gateway for one project's orders")
+                .named("enrolGateway", "Trust the key of a gateway that is restricted to a project")
                 .details(
                         "It replaces no key, and may be repeated. The gateway is listed once it has joined.")
                 .body(EnrolRequest.class)
@@ -131,7 +131,7 @@ final class AccessRoutes {
                         AuditRecord.class,
                         (admin, request) -> admin.auditAdmin().records(new Paging(request)));
         routes.get(Routes.AUDIT_HEADS, Permission.VERIFY_AUDIT)
-                .named("getAuditHeads", "Show each meta group member's newest audit record")
+                .named("getAuditHeads", "Show each metadata group member's newest audit record")
                 .answers(AuditHeadsView.class, (admin, request) -> admin.auditAdmin().heads());
     }
 
@@ -141,7 +141,8 @@ final class AccessRoutes {
             return;
         }
         throw new MirachException(
-                        ErrorCode.NOT_LEADER, "this is done on the node that leads the meta group")
+                        ErrorCode.NOT_LEADER,
+                        "this is done on the node that leads the metadata group")
                 .withRemedy(
                         admin.cluster()
                                 .metaLeader()

@@ -125,7 +125,7 @@ final class BackupRoutes {
                 .named("endChain", "End a chain, and keep its backups")
                 .does((admin, request) -> admin.chainAdmin().unschedule(chain(request)));
         routes.post(BackupPaths.BACKUPS, Permission.MAINTAIN)
-                .named("backUp", "Order a backup of a chain's schedule now")
+                .named("backUp", "Request a backup of a chain's schedule now")
                 .answers(
                         ChainView.class,
                         (admin, request) -> admin.chainAdmin().backUp(chain(request)));
@@ -210,7 +210,7 @@ final class BackupRoutes {
                 .named("removeChain", "Delete a chain that has ended")
                 .does((admin, request) -> admin.chainAdmin().remove(chain(request)));
         routes.post(BackupPaths.SWEEP, Permission.ADMINISTER)
-                .named("sweepChain", "Order a chain's next sweep now")
+                .named("sweepChain", "Prune a chain now")
                 .answers(
                         ChainView.class,
                         (admin, request) -> admin.chainAdmin().sweep(chain(request)));
@@ -310,7 +310,7 @@ final class BackupRoutes {
                                         .standbys()
                                         .stopStandby(number(request, "id")));
         routes.post(BackupPaths.DEMOTION, Permission.MAINTAIN)
-                .named("demoteVolume", "Close a volume, and order its last backup")
+                .named("demoteVolume", "Close a volume, and request its last backup")
                 .lists(
                         ChainView.class,
                         (admin, request) -> admin.chainAdmin().demote(NamedVolume.of(request)));
@@ -367,7 +367,7 @@ final class BackupRoutes {
                                         admin.backupDesk().reports().erasures(),
                                         ErasureView::id));
         routes.post(BackupPaths.ERASURES, Permission.ADMINISTER)
-                .named("orderErasure", "End the backups of a volume or project for good")
+                .named("orderErasure", "Crypto-shred the backups of a volume or project")
                 .destroys()
                 .body(ErasureRequest.class)
                 .answers(

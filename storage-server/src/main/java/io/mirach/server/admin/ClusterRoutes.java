@@ -65,7 +65,7 @@ final class ClusterRoutes {
                 .delete(Routes.GATEWAY, Permission.ENROL)
                 .named("removeGateway", "Remove a gateway")
                 .details(
-                        "One that is up or holds volumes needs `force`. A platform removes only those for its own orders.")
+                        "One that is up or holds volumes needs `force`. A platform removes only those that are restricted to its project.")
                 .takes(Parameter.FORCE)
                 .does(
                         (admin, request) ->
@@ -84,13 +84,13 @@ final class ClusterRoutes {
 
     private static void recovery(ApiRoutes routes) {
         routes.get(Routes.CLUSTER_RECOVERY, Permission.AT_THE_NODE)
-                .named("previewClusterRecovery", "Show what is left of the meta group")
+                .named("previewClusterRecovery", "Show what is left of the metadata group")
                 .details("Fails as the recovery would.")
                 .answersHere(
                         ClusterRecoveryView.class,
                         (node, request) -> node.member().recovery().look());
         routes.post(Routes.CLUSTER_RECOVERY, Permission.AT_THE_NODE)
-                .named("recoverCluster", "Recover the meta group from this node's replica")
+                .named("recoverCluster", "Recover the metadata group from this node's replica")
                 .details("The node starts again.")
                 .destroys()
                 .body(ClusterRecoverRequest.class)
@@ -185,7 +185,7 @@ final class ClusterRoutes {
                                                 Query.of(request).text(Parameter.FROM),
                                                 Query.of(request).isSet(Parameter.EMPTY)));
         routes.post(Routes.PG_RECOVERY, Permission.ADMINISTER)
-                .named("recoverGroup", "Recover a group that has lost its majority")
+                .named("recoverGroup", "Recover a group that has lost its quorum")
                 .destroys()
                 .body(RecoverRequest.class)
                 .answers(

@@ -41,7 +41,7 @@ final class PoolRoutes {
                 .named("getLevelling", "Show the moves that level the disks")
                 .answers(LevellingView.class, (admin, request) -> admin.poolAdmin().levelling());
         routes.post(PoolClient.LEVELLING, Permission.MAINTAIN)
-                .named("setLevelling", "Pause or resume levelling")
+                .named("setLevelling", "Pause or resume rebalancing")
                 .body(LevellingRequest.class)
                 .answers(
                         LevellingView.class,

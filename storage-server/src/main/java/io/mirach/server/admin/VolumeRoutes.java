@@ -117,7 +117,7 @@ final class VolumeRoutes {
                         (admin, request, body, key) ->
                                 admin.volumeAdmin().rename(NamedVolume.of(request), body, key));
         routes.delete(Routes.VOLUME, Permission.CHANGE_VOLUMES)
-                .named("deleteVolume", "Move a volume to the trash, or delete it for good")
+                .named("deleteVolume", "Move a volume to the trash, or delete it permanently")
                 .takes(Parameter.NOW, Permission.PURGE)
                 .takes(
                         Parameter.WITH_SNAPSHOTS,
@@ -236,8 +236,8 @@ final class VolumeRoutes {
                                                 Query.of(request).patience(),
                                                 key));
         routes.delete(Routes.VOLUME_HOST, Permission.CHANGE_VOLUMES)
-                .named("withdrawHost", "Withdraw a host's order, and fence it")
-                .details("It needs no live gateway, and also succeeds if the host has no order.")
+                .named("withdrawHost", "Unmap a host, and fence it")
+                .details("It needs no live gateway, and also succeeds if the host has no mapping.")
                 .takes(Parameter.REVISION)
                 .repeatable()
                 .does(
@@ -290,14 +290,14 @@ final class VolumeRoutes {
                         (admin, request, body) ->
                                 admin.trashAdmin().restore(NamedVolume.of(request), body));
         routes.delete(Routes.TRASH, Permission.PURGE)
-                .named("emptyTrash", "Delete all volumes in the trash for good")
+                .named("emptyTrash", "Delete all volumes in the trash permanently")
                 .does(
                         (admin, request) -> {
                             requireCollection(request.path());
                             admin.trashAdmin().empty();
                         });
         routes.delete(Routes.TRASHED, Permission.PURGE)
-                .named("purgeVolume", "Delete a volume in the trash for good")
+                .named("purgeVolume", "Delete a volume in the trash permanently")
                 .takes(Parameter.ID)
                 .does(
                         (admin, request) ->

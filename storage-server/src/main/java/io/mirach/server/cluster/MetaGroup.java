@@ -226,13 +226,13 @@ public final class MetaGroup {
                 case NOT_LEADER -> MirachException.notLeader(refused.leaderHint());
                 case NOT_READY ->
                         new MirachException(
-                                ErrorCode.NOT_READY, "the new meta leader is not ready yet");
+                                ErrorCode.NOT_READY, "the new metadata leader is not ready yet");
                 case BACK_PRESSURED ->
                         new MirachException(
-                                ErrorCode.BACK_PRESSURED, "the meta group's log is busy");
+                                ErrorCode.BACK_PRESSURED, "the metadata group's log is busy");
                 case NO_SUCH_GROUP ->
                         new MirachException(
-                                ErrorCode.SHUTTING_DOWN, "the meta group's replica is closing");
+                                ErrorCode.SHUTTING_DOWN, "the metadata group's replica is closing");
             };
         }
         if (cause instanceof MirachException known) {

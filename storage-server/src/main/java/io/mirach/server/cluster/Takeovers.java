@@ -96,7 +96,7 @@ record Takeovers(
                         () ->
                                 new MirachException(
                                         ErrorCode.NOT_ATTACHED,
-                                        "this gateway has no such host order"));
+                                        "this gateway has no such host mapping"));
     }
 
     private HostCommand command(TakeOver request) {

@@ -212,11 +212,11 @@ public final class Digests implements AutoCloseable {
                                             each.group.equals(job.group)
                                                     && job.order.replaces(each.order))
                             .toList();
-            earlier.forEach(each -> each.giveUp("a newer digest of this replica was ordered"));
+            earlier.forEach(each -> each.giveUp("a newer digest of this replica was requested"));
             if (earlier.size() >= KEPT_PER_SERIES) {
                 jobs.remove(earlier.get(0));
             } else if (jobs.size() >= KEPT_PER_DIR) {
-                jobs.remove(0).giveUp("too many digests were ordered");
+                jobs.remove(0).giveUp("too many digests were requested");
             }
             jobs.add(job);
             open.add(job);

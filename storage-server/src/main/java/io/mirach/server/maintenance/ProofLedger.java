@@ -62,7 +62,7 @@ public final class ProofLedger {
                     ErrorCode.NOT_READY,
                     "a replica of "
                             + group.id()
-                            + " was rebuilt meanwhile, or the meta leader changed");
+                            + " was rebuilt meanwhile, or the metadata leader changed");
         }
     }
 

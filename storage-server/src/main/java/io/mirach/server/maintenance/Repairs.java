@@ -131,7 +131,7 @@ public final class Repairs implements DamageListener, AutoCloseable {
     private static void beyondRepair(UUID groupId, ReplicaDamage damage, String because) {
         if (damage.beyondRepair.isEmpty()) {
             damage.beyondRepair = Optional.of(because);
-            LOG.error("The replica of {} here is to be made anew: {}", groupId, because);
+            LOG.error("The replica of {} here is to be rebuilt: {}", groupId, because);
         }
     }
 

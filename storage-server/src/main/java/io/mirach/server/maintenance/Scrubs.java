@@ -249,7 +249,7 @@ public final class Scrubs {
                                 + " hold as of entry "
                                 + replica.index();
                 LOG.error(
-                        "the replica of {} on {} is to be made anew: {}",
+                        "the replica of {} on {} is to be rebuilt: {}",
                         group.id(),
                         replica.node(),
                         why);

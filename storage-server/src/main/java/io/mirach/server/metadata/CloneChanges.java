@@ -194,10 +194,10 @@ final class CloneChanges {
                                 + " is what these clones read from: "
                                 + named(clones),
                         clones.get(0).exists()
-                                ? "delete them for good, or make them independent: mirach volume"
+                                ? "delete them permanently, or make them independent: mirach volume"
                                         + " flatten "
                                         + clones.get(0).name()
-                                : "delete them for good first: mirach trash purge "
+                                : "delete them permanently first: mirach trash purge "
                                         + clones.get(0).name()));
     }
 

@@ -93,7 +93,7 @@ final class ExportChanges {
                                         state,
                                         ErrorCode.VOLUME_IN_USE,
                                         ordered(other, volume),
-                                        "withdraw that order with 'mirach detach "
+                                        "remove that export with 'mirach detach "
                                                 + volume.name()
                                                 + " --gateway "
                                                 + ShellWord.of(other.gateway())
@@ -198,6 +198,6 @@ final class ExportChanges {
     }
 
     static String ordered(Export export, Volume volume) {
-        return "gateway " + export.gateway() + " has the order to offer " + volume.name();
+        return "gateway " + export.gateway() + " is assigned to export " + volume.name();
     }
 }

@@ -170,7 +170,7 @@ final class HostChanges {
                                         ? "add nvme://127.0.0.1:"
                                                 + NvmeAddress.DEFAULT_PORT
                                                 + " under 'listen' in its configuration"
-                                        : "name the host's IP addresses in the order"));
+                                        : "name the host's IP addresses in the mapping"));
             }
         }
         return Optional.empty();
@@ -239,7 +239,7 @@ final class HostChanges {
             return MetaTransition.refuse(
                     state,
                     ErrorCode.NOT_ATTACHED,
-                    "gateway " + command.gateway() + " has no such host order");
+                    "gateway " + command.gateway() + " has no such host mapping");
         }
         String nqn = order.get().host();
         if (!before.heldFor(nqn).map(Attachment::epoch).equals(command.replaces())) {

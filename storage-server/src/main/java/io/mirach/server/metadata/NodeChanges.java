@@ -115,7 +115,7 @@ final class NodeChanges {
             return MetaTransition.refuse(
                     state,
                     ErrorCode.CONFLICT,
-                    "the duty of node '" + c.name() + "' was changed meanwhile");
+                    "the admin state of node '" + c.name() + "' was changed meanwhile");
         }
         return MetaTransition.to(state, ImageEdit.put(image, known.with(c.duty())));
     }

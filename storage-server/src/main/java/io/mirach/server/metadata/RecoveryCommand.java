@@ -60,7 +60,7 @@ public sealed interface RecoveryCommand extends MetaCommand {
                 return MetaTransition.refuse(
                         state,
                         ErrorCode.CONFLICT,
-                        "the meta group was never recovered",
+                        "the metadata group was never recovered",
                         "mirach status");
             }
             MetaRecovery last = state.recovery().get();

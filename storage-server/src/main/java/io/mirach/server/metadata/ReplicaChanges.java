@@ -109,6 +109,6 @@ final class ReplicaChanges {
         return MetaTransition.refuse(
                 state,
                 ErrorCode.NO_SUCH_PLACEMENT_GROUP,
-                "there is no " + id.map(PlacementGroupId::toString).orElse("meta group"));
+                "there is no " + id.map(PlacementGroupId::toString).orElse("metadata group"));
     }
 }

@@ -157,7 +157,7 @@ final class RetentionChanges {
                                 state,
                                 ErrorCode.TOO_MANY_SNAPSHOTS,
                                 detail + "; " + forClones + " are not listed, and stay for clones",
-                                "flatten clones or delete them for good; many clones of one snapshot need only one layer"));
+                                "flatten clones or delete them permanently; many clones of one snapshot need only one layer"));
     }
 
     private static String locked(Volume volume, Snapshot snapshot) {

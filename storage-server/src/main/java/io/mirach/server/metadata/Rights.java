@@ -120,7 +120,7 @@ public final class Rights {
             throw new MirachException(
                             ErrorCode.FORBIDDEN,
                             caller.described()
-                                    + " has no order to offer volume "
+                                    + " is not assigned to export volume "
                                     + volume.name()
                                     + " like that")
                     .withRemedy(

@@ -30,7 +30,7 @@ public sealed interface TrustCommand extends MetaCommand {
                     state,
                     ErrorCode.CONFLICT,
                     "the cluster is not secured",
-                    "mirach cluster secure");
+                    "mirach cluster enable-tls");
         }
         try {
             return to(state, change(state.security().get()));

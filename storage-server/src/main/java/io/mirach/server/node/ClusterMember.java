@@ -353,7 +353,7 @@ public final class ClusterMember implements AutoCloseable {
                 throw known;
             }
             throw new MirachException(
-                    ErrorCode.INTERNAL, "the meta group cannot be made: " + cause, e);
+                    ErrorCode.INTERNAL, "the metadata group cannot be made: " + cause, e);
         }
     }
 

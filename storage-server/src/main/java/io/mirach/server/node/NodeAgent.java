@@ -158,8 +158,8 @@ public final class NodeAgent {
     /** It is served once the map says that it has taken over. */
     private CompletableFuture<Void> succeed(ReplicaOrder.Succeed order) {
         LOG.warn(
-                "{} has lost its majority for good and goes on from what is in data dir {}, with"
-                        + " possible loss, by an administrator's order: Raft group {} becomes {}",
+                "{} has permanently lost its quorum and goes on from what is in data dir {}, with"
+                        + " possible loss, at an administrator's request: Raft group {} becomes {}",
                 order.group(),
                 order.self().dataDir(),
                 order.replaced(),

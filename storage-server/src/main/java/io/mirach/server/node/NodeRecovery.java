@@ -128,14 +128,14 @@ final class NodeRecovery implements ClusterRecovery {
                     .ifPresent(
                             newer -> {
                                 LOG.warn(
-                                        "The meta group was recovered, and goes on as Raft group {}",
+                                        "The metadata group was recovered, and goes on as Raft group {}",
                                         newer.metaGroupId());
                                 identity.follow(newer.metaGroupId(), newer.members());
                                 superseded = true;
                             });
         } catch (RuntimeException e) {
             // A task that throws is not run again.
-            LOG.error("This node cannot follow the recovered meta group", e);
+            LOG.error("This node cannot follow the recovered metadata group", e);
         }
     }
 
@@ -252,7 +252,7 @@ final class NodeRecovery implements ClusterRecovery {
         }
         MetaRebuild order = survivors.rebuild(caller, action, links.security().clock().millis());
         LOG.warn(
-                "The meta group is recovered with possible loss by order of {}, as Raft group {}: {}",
+                "The metadata group is recovered with possible loss at the request of {}, as Raft group {}: {}",
                 caller.described(),
                 order.metaGroupId(),
                 before.replicas());

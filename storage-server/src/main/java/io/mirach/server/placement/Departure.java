@@ -69,7 +69,7 @@ final class Departure {
         String domain = pool.domain().name().toLowerCase(Locale.ROOT);
         return Optional.of(
                 FailureDomains.names(pool.domain(), load.image.nodes().get(from.node()))
-                        ? "would not leave a majority if their " + domain + " were lost"
+                        ? "would not leave a quorum if their " + domain + " were lost"
                         : "are on nodes that name no " + domain);
     }
 

@@ -94,7 +94,7 @@ public sealed interface GroupStep extends Step {
         }
 
         static Group meta(ClusterImage image) {
-            return new Group("the meta group", image.metaGroupId(), Optional.empty());
+            return new Group("the metadata group", image.metaGroupId(), Optional.empty());
         }
     }
 
@@ -200,7 +200,7 @@ public sealed interface GroupStep extends Step {
 
         @Override
         public String key() {
-            return "give the meta group " + replicas.size() + " members";
+            return "give the metadata group " + replicas.size() + " members";
         }
     }
 

@@ -124,7 +124,7 @@ public final class GenerationWatch {
     private void refusedBy(long generation) {
         if (!shutOut && generation > MetaGeneration.of(metaGroupId)) {
             shutOut = true;
-            LOG.error("The meta group was recovered, and the cluster refuses this node's key");
+            LOG.error("The metadata group was recovered, and the cluster refuses this node's key");
         }
     }
 }

@@ -83,7 +83,7 @@ public record Survivors(
                             > MetaGeneration.of(metaGroupId())) {
                         throw new MirachException(
                                         ErrorCode.CONFLICT,
-                                        "the meta group was recovered already: node '"
+                                        "the metadata group was recovered already: node '"
                                                 + node
                                                 + "' follows the new one")
                                 .withRemedy("mirach status");
@@ -92,7 +92,7 @@ public record Survivors(
         if (haveMajority()) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
-                            "the meta group has a majority, so nothing needs to be lost")
+                            "the metadata group has a quorum, so nothing needs to be lost")
                     .withRemedy("mirach status");
         }
         silent.forEach(
@@ -110,14 +110,16 @@ public record Survivors(
                                 () ->
                                         new MirachException(
                                                         ErrorCode.NOT_ENOUGH_NODES,
-                                                        "no replica of the meta group can be used: "
+                                                        "no replica of the metadata group can be used: "
                                                                 + String.join("; ", described()))
                                                 .withRemedy(
-                                                        "bring back a member of the meta group, or its disk"));
+                                                        "bring back a member of the metadata group, or its disk"));
         if (!newest.node().equals(self)) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
-                            "node '" + newest.node() + "' has the newest replica of the meta group")
+                            "node '"
+                                    + newest.node()
+                                    + "' has the newest replica of the metadata group")
                     .withRemedy("on that node: mirach cluster recover --dry-run");
         }
         return newest;
@@ -136,11 +138,11 @@ public record Survivors(
                         Math.max(topology().version(), trust.map(Trust::version).orElse(0L)),
                         nowMs);
         String detail =
-                "the meta group goes on from entry "
+                "the metadata group goes on from entry "
                         + newest().orElseThrow().last().index()
                         + " on "
                         + self
-                        + "; later orders and their records are lost";
+                        + "; later configuration changes and their records are lost";
         return new MetaRebuild(
                 next,
                 survivor,

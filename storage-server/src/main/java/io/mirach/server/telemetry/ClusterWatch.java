@@ -58,12 +58,12 @@ public final class ClusterWatch {
         answeredNanos = nanoTime.getAsLong();
         if (!metaLeader.equals(Optional.of(reply.leader()))) {
             LOG.info(
-                    "{} leads the meta group{}",
+                    "{} leads the metadata group{}",
                     reply.leader(),
                     metaLeader.map(before -> "; before, " + before + " did").orElse(""));
             metaLeader = Optional.of(reply.leader());
         } else if (reportedUnanswered) {
-            LOG.info("the meta leader, {}, answers again", reply.leader());
+            LOG.info("the metadata leader, {}, answers again", reply.leader());
         }
         reportedUnanswered = false;
         for (String node : image.nodes().keySet()) {
@@ -99,7 +99,7 @@ public final class ClusterWatch {
             downSinceNanos.put(
                     node, nanoTime.getAsLong() - TimeUnit.MILLISECONDS.toNanos(silentMs));
             LOG.warn(
-                    "node {} is down: the meta leader has not heard it for {} s",
+                    "node {} is down: the metadata leader has not heard it for {} s",
                     node,
                     silentMs / 1000);
         }
@@ -111,7 +111,7 @@ public final class ClusterWatch {
         if (!reportedUnanswered && elapsedMs(answeredNanos) > limitMs) {
             reportedUnanswered = true;
             LOG.warn(
-                    "no meta leader has answered for {} s; the cluster cannot be changed"
+                    "no metadata leader has answered for {} s; the cluster cannot be changed"
                             + " meanwhile: {}",
                     elapsedMs(answeredNanos) / 1000,
                     String.valueOf(failure.getMessage()));
@@ -189,7 +189,7 @@ public final class ClusterWatch {
 
     private static String name(UUID raftGroupId, ClusterImage image) {
         if (raftGroupId.equals(image.metaGroupId())) {
-            return "the meta group";
+            return "the metadata group";
         }
         return image.placementGroups().values().stream()
                 .filter(group -> group.raftGroupId().equals(raftGroupId))

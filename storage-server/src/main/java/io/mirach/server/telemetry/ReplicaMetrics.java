@@ -109,7 +109,7 @@ public final class ReplicaMetrics {
                 dir -> dir.syncMs() / 1000.0);
         dirs(
                 "mirach_dir_room_is_low",
-                "1 while writes are refused for lack of room on a data dir's disk.",
+                "1 while writes are refused for lack of space on a data dir's disk.",
                 dir -> dir.room() == Room.LOW ? 1 : 0);
     }
 

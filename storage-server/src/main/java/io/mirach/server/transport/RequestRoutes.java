@@ -21,7 +21,7 @@ final class RequestRoutes {
                 body.release();
                 return CompletableFuture.failedFuture(
                         new MirachException(
-                                ErrorCode.NOT_LEADER, "this node follows another meta group"));
+                                ErrorCode.NOT_LEADER, "this node follows another metadata group"));
             };
 
     // By opcode number: looked up once per request.

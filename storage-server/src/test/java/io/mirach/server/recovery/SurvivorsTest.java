@@ -111,7 +111,7 @@ class SurvivorsTest {
     void aMajorityIsNotRecovered() {
         member(2, 1, 1, Optional.empty());
         member(3, 1, 1, Optional.empty());
-        requireRefused("has a majority");
+        requireRefused("has a quorum");
     }
 
     @Test

@@ -42,7 +42,7 @@ final class Tally {
             Map.of(
                     "writes stop until", Reached.FILLED,
                     "is repaired from data dir", Reached.REPAIRED,
-                    "is to be made anew: records cannot be read", Reached.UNREADABLE,
+                    "is to be rebuilt: records cannot be read", Reached.UNREADABLE,
                     "the cluster is at level", Reached.RAISED);
 
     final Set<String> commands = new TreeSet<>();

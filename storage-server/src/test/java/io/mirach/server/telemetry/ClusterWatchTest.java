@@ -94,7 +94,7 @@ class ClusterWatchTest {
         }
         assertThat(lines())
                 .containsExactly(
-                        "WARN node node-2 is down: the meta leader has not heard it for 6 s");
+                        "WARN node node-2 is down: the metadata leader has not heard it for 6 s");
         for (int i = 0; i < 5; i++) {
             answer("node-1", allUp());
         }
@@ -109,12 +109,13 @@ class ClusterWatchTest {
             passSeconds(1);
         }
         answer("node-2", Map.of("node-2", 0L, "node-3", 0L));
-        assertThat(lines()).containsExactly("INFO node-2 leads the meta group; before, node-1 did");
+        assertThat(lines())
+                .containsExactly("INFO node-2 leads the metadata group; before, node-1 did");
         passSeconds(1);
         answer("node-2", Map.of("node-2", 0L, "node-3", 0L));
         assertThat(lines())
                 .containsExactly(
-                        "WARN node node-1 is down: the meta leader has not heard it for 6 s");
+                        "WARN node node-1 is down: the metadata leader has not heard it for 6 s");
     }
 
     @Test
@@ -128,11 +129,11 @@ class ClusterWatchTest {
         assertThat(lines())
                 .singleElement()
                 .asString()
-                .startsWith("WARN no meta leader has answered for 6 s")
+                .startsWith("WARN no metadata leader has answered for 6 s")
                 .contains("no answer");
         answer("node-1", allUp());
         answer("node-1", allUp());
-        assertThat(lines()).containsExactly("INFO the meta leader, node-1, answers again");
+        assertThat(lines()).containsExactly("INFO the metadata leader, node-1, answers again");
     }
 
     @Test
@@ -181,7 +182,8 @@ class ClusterWatchTest {
                     IMAGE);
         }
         assertThat(lines())
-                .containsExactly("INFO leads the meta group in term 4", "INFO leads pg1 in term 7");
+                .containsExactly(
+                        "INFO leads the metadata group in term 4", "INFO leads pg1 in term 7");
         watch.replicas(
                 List.of(
                         replica(MetaFixtures.META_GROUP, ReplicaStatus.Role.LEADER, 5),
@@ -189,7 +191,7 @@ class ClusterWatchTest {
                 IMAGE);
         assertThat(lines())
                 .containsExactly(
-                        "INFO leads the meta group in term 5",
+                        "INFO leads the metadata group in term 5",
                         "INFO leads pg1 no longer; term 8 is led by node-2");
     }
 

@@ -377,7 +377,9 @@ class ClientFailureTest extends ClientOnFakeCluster {
         assertFails(registering, ErrorCode.TIMEOUT);
         registering.handle(
                 (ok, failure) -> {
-                    assertThat(failure.toString()).contains("meta group").contains("NOT_LEADER");
+                    assertThat(failure.toString())
+                            .contains("metadata group")
+                            .contains("NOT_LEADER");
                     return null;
                 });
     }

@@ -442,7 +442,7 @@ class ClosedClusterIT {
             refused(inHost("nbdinfo", "--size", atEdge(export)));
         }
         assertThat(refusedAsRoot(1, "attach far --gateway edge"))
-                .contains("only the orders of project cloud");
+                .contains("is restricted to project cloud");
         assertThat(asRoot(1, "attach near --owner " + NOBODY))
                 .as("at the only gateway that may get it")
                 .contains("nbd/near.sock");

@@ -271,7 +271,7 @@ abstract class ProtectedBackupCases {
         assertThat(backups.erasures()).isEmpty();
         String officer = site.variables.put("VAULT_TOKEN", vault.token("mirach-worker"));
         assertThat(site.refused("volume shred files --yes --dir ~/proof"))
-                .contains("403", "stays ordered");
+                .contains("403", "is still pending");
         site.variables.put("VAULT_TOKEN", officer);
         String check =
                 found("(?m)^(openssl .*)", site.mirach("volume shred files --yes --dir ~/proof"));

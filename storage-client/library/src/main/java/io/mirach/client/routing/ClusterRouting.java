@@ -67,7 +67,7 @@ public final class ClusterRouting {
         this.meta =
                 router(
                         new LeaderRouter.Group(
-                                "meta group",
+                                "metadata group",
                                 ClusterImage::metaReplicas,
                                 Optional.empty(),
                                 Optional.empty()));

@@ -62,7 +62,7 @@ public record Grant(
         ordersOf.ifPresent(VolumeName::check);
         require(
                 ordersOf.isEmpty() || (role == Role.GATEWAY && projects.isEmpty()),
-                "only a gateway without projects can be for one project's orders");
+                "only a gateway without projects can be restricted to a project");
         require(lifeMs.isEmpty() || role == Role.PLATFORM, "only a platform renews its token");
         backups = backups.filter(Boolean::booleanValue);
         require(

@@ -80,7 +80,7 @@ public enum Permission {
     OFFER("announce a gateway", GATEWAY, ANYONE),
     FOLLOW_TRUST("learn whose keys are trusted", NODE, GATEWAY, ANYONE),
     RENEW("get a certificate", NODE, GATEWAY),
-    REPLICATE("give orders between nodes", NODE, ANYONE),
+    REPLICATE("send requests between nodes", NODE, ANYONE),
     ENTER("enter the cluster as a node", NODE),
     OPEN_CONSOLE(
             "get a link that logs a browser in",
@@ -91,7 +91,8 @@ public enum Permission {
             PROJECT_ADMIN,
             PLATFORM,
             AUDITOR),
-    SEE_ERASURES("look at erasures", VIEWER, OPERATOR, ADMIN, AUDITOR, LOCAL, ANYONE),
+    SEE_ERASURES(
+            "look at certificates of erasure", VIEWER, OPERATOR, ADMIN, AUDITOR, LOCAL, ANYONE),
     RUN_BACKUPS("work on backups", GATEWAY, ANYONE);
 
     private final String deed;

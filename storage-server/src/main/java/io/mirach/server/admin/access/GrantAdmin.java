@@ -151,7 +151,7 @@ public final class GrantAdmin {
                                 () ->
                                         new MirachException(
                                                         ErrorCode.INVALID_ARGUMENT,
-                                                        "project is needed: whose orders the gateway is to take")
+                                                        "project is needed: the one that the gateway is restricted to")
                                                 .withRemedy(
                                                         "name it, or call with the token of that project's platform"));
         leader.requireLevel(ClusterLevel.PLATFORMS, "enrolling a gateway");
@@ -367,8 +367,8 @@ public final class GrantAdmin {
             if (ends && !force && !nodeAdmin.loss(node).safe()) {
                 throw new MirachException(
                                 ErrorCode.CONFLICT,
-                                "without node '" + node + "' some groups would have no majority")
-                        .withRemedy("see 'mirach can-lose " + node + "'; or add --force");
+                                "without node '" + node + "' some groups would have no quorum")
+                        .withRemedy("see 'mirach ok-to-stop " + node + "'; or add --force");
             }
         }
         leader.changeTrust(new TrustCommand.Revoke(kind, name));

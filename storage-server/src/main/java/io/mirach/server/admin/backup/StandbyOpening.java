@@ -80,7 +80,7 @@ final class StandbyOpening {
         if (waits()) {
             throw new MirachException(
                             ErrorCode.TIMEOUT,
-                            "the order stands, and the volumes open once their placement groups answer")
+                            "the promotion is pending, and the volumes open once their placement groups answer")
                     .withRemedy(
                             "mirach status; after 'mirach pg recover', see 'mirach standby ls'");
         }

@@ -174,7 +174,7 @@ public final class AccessAdmin {
     }
 
     private void requireReachable(Audience audience, ClusterImage image, String gateway) {
-        leader.requireLevel(ClusterLevel.TRUST, "an export for an audience");
+        leader.requireLevel(ClusterLevel.TRUST, "an export with allowed clients");
         for (String client : audience.clients()) {
             if (leader.security().trust().keyOf(Role.CLIENT, client).isEmpty()) {
                 throw new MirachException(
@@ -212,7 +212,7 @@ public final class AccessAdmin {
 
     static MirachException late(String what, Duration waited) {
         return new MirachException(ErrorCode.TIMEOUT, what + " within " + waited.toMillis() + " ms")
-                .withRemedy("the order stands; repeat the request to wait longer");
+                .withRemedy("the change is pending; repeat the request to wait longer");
     }
 
     private static long migrationWindowMs(ExportRequest request) {

@@ -64,7 +64,7 @@ public final class GatewayAdmin {
                             ErrorCode.NO_SUCH_GATEWAY,
                             excluded.isEmpty() || image.gateways().isEmpty()
                                     ? "no gateway is known"
-                                    : "no gateway takes the orders of project " + volume.project())
+                                    : "no gateway is restricted to project " + volume.project())
                     .withRemedy(
                             leader.caller()
                                     .tenant()

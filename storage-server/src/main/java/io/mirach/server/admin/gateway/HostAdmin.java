@@ -88,14 +88,14 @@ public record HostAdmin(
                 .orElseThrow(
                         () ->
                                 new MirachException(
-                                        ErrorCode.CONFLICT, "the order was withdrawn meanwhile"));
+                                        ErrorCode.CONFLICT, "the mapping was revoked meanwhile"));
     }
 
     private AboutVolume mapping(
             NamedVolume named, HostOrderRequest request, Optional<String> revision) {
         ClusterImage image = leader.readyImage();
         Volume volume = named.in(image);
-        leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host order");
+        leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host mapping");
         MappedSnapshots.refuseWriter(volume, request.mode());
         List<String> gateways =
                 request.gateways().isEmpty()

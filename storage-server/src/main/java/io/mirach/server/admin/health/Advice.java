@@ -110,14 +110,14 @@ public final class Advice {
 
     private static String effect(StatusView.Reason reason) {
         return switch (reason.code()) {
-            case "REPLICA_LOST" -> "it is made anew by itself, from the group's other replicas";
+            case "REPLICA_LOST" -> "it is rebuilt automatically, from the group's other replicas";
             case "REPLICA_NEEDS_BACKFILL", "REPLICA_LAGS" -> "it catches up by itself";
             case "NEAR_FULL" ->
                     "writes get slower as live data grows: discard, delete volumes or snapshots, or add disks";
             case "WRITES_THROTTLED" -> "writes speed up by themselves as space is freed";
             case "JOB_FAILING" -> "the job is retried by itself";
             case "FULL" ->
-                    "writes go on by themselves once there is room: discard, delete volumes, or add"
+                    "writes resume once there is free space: discard, delete volumes, or add"
                             + " a node";
             default -> "";
         };
@@ -165,21 +165,20 @@ public final class Advice {
         if (!haveSpare
                 || status.reasons().stream()
                         .anyMatch(reason -> reason.code().equals("REPAIR_STUCK"))) {
-            return "if it is gone for good: "
+            return "if it is permanently lost: "
                     + addNodeCommand()
-                    + ", for no other node can take"
-                    + " its replicas over";
+                    + ", because no other node can hold its replicas";
         }
         if (replaceAfterMs == 0) {
-            return "if it is gone for good: mirach node drain "
+            return "if it is permanently lost: mirach node drain "
                     + node.name()
-                    + ", for replace-after is 0";
+                    + ", because replace-after is 0";
         }
-        return "else other nodes take its replicas over once it is away for "
+        return "otherwise its replicas are rebuilt on other nodes once it is down for "
                 + replaceAfterMs / 1000
-                + " s; 'mirach node maintain "
+                + " s; 'mirach node maintenance "
                 + node.name()
-                + " --for TIME' puts that off";
+                + " --for TIME' postpones that";
     }
 
     private String addNodeCommand() {

@@ -339,7 +339,7 @@ public record BackupHealth(
                                 + chain.id()
                                 + " --number "
                                 + chain.newest().orElseThrow().number()
-                        : "check the store, and make a sound one: mirach backup now "
+                        : "check the store, and make a sound one: mirach backup create "
                                 + chain.volume());
     }
 
@@ -381,7 +381,9 @@ public record BackupHealth(
 
     private static Finding suspended(StandbyView standby) {
         return new Finding(
-                "standby " + nameOf(standby) + " is suspended since the meta group was recovered",
+                "standby "
+                        + nameOf(standby)
+                        + " is suspended since the metadata group was recovered",
                 "unless it had been promoted, resume it: mirach standby stop "
                         + standby.volumes().get(0).volume()
                         + "; mirach standby create "

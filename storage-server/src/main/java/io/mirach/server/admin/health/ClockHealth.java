@@ -46,7 +46,7 @@ final class ClockHealth {
         if (!time.expires()) {
             String why =
                     time.pauseLeftMs() == 0
-                            ? "until most clocks of the meta group agree"
+                            ? "until most clocks of the metadata group agree"
                             : "for "
                                     + span(time.pauseLeftMs())
                                     + " more: most clocks have jumped by "

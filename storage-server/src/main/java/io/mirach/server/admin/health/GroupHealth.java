@@ -113,10 +113,10 @@ final class GroupHealth {
                     "PG_RECOVERING",
                     name(pg)
                             + (recovery.appliedIndex() < 0
-                                    ? " is to begin anew, empty, on "
+                                    ? " is to be recreated empty on "
                                     : " is to go on from the replica on ")
                             + recovery.survivor()
-                            + ", as ordered at "
+                            + ", as requested at "
                             + at
                             + "; until it has taken over nothing is served",
                     "mirach pg ls --watch; the log of node " + recovery.survivor());
@@ -127,8 +127,8 @@ final class GroupHealth {
                 "PG_RECOVERED",
                 name(pg)
                         + (recovery.appliedIndex() < 0
-                                ? " had lost every replica and began anew, empty, at " + at
-                                : " had lost its majority and was recovered at "
+                                ? " had lost every replica and was recreated empty at " + at
+                                : " had lost its quorum and was recovered at "
                                         + at
                                         + " from the replica on "
                                         + recovery.survivor()
@@ -266,7 +266,7 @@ final class GroupHealth {
                                                                             .damage()
                                                                             .beyondRepair()
                                                                             .isPresent())
-                                            ? " that is to be made anew"
+                                            ? " that is to be rebuilt"
                                             : " with damaged blocks: they are not served from"
                                                     + " there, and repaired from another one")
                                     + "; the disk may be failing",
@@ -306,7 +306,7 @@ final class GroupHealth {
                             Health.WARN,
                             code,
                             have
-                                    + " that is new and unproven: it votes, and its blocks are"
+                                    + " that is new and unverified: it votes, and its blocks are"
                                     + " being compared",
                             "mirach pg ls --watch",
                             items);
@@ -315,7 +315,7 @@ final class GroupHealth {
                             Health.WARN,
                             code,
                             have
-                                    + " that is being made anew: it has no vote until it is proven"
+                                    + " that is being rebuilt: it has no vote until it is verified"
                                     + " to hold what the others hold",
                             "mirach pg ls --watch",
                             items);
@@ -350,7 +350,7 @@ final class GroupHealth {
     }
 
     private static String name(PgView pg) {
-        return pg.id() == 0 ? "the meta group" : "pg" + pg.id();
+        return pg.id() == 0 ? "the metadata group" : "pg" + pg.id();
     }
 
     /** Names one or two of them, counts more. */
@@ -363,6 +363,6 @@ final class GroupHealth {
         if (placement.size() == groups.size()) {
             return counted;
         }
-        return placement.isEmpty() ? "the meta group" : "the meta group and " + counted;
+        return placement.isEmpty() ? "the metadata group" : "the metadata group and " + counted;
     }
 }

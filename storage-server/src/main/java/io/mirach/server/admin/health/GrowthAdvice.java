@@ -73,8 +73,8 @@ final class GrowthAdvice {
                         view ->
                                 add(
                                         Health.OK,
-                                        "levelling is paused; moves that wait: " + view.waiting(),
-                                        "mirach levelling resume",
+                                        "rebalancing is paused; moves that wait: " + view.waiting(),
+                                        "mirach rebalance resume",
                                         "until then some disks fill sooner than others"));
         return items;
     }

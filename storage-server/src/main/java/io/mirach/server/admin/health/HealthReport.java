@@ -151,7 +151,7 @@ final class HealthReport {
                                         : " is in maintenance for ")
                                 + (node.maintenanceLeftMs() / 60_000 + 1)
                                 + " min more",
-                        down ? "" : "mirach node maintain " + node.name() + " --end");
+                        down ? "" : "mirach node maintenance " + node.name() + " --end");
             } else if (down) {
                 reasons.add(
                         Health.WARN,
@@ -189,7 +189,7 @@ final class HealthReport {
 
     static String since(NodeSummary node) {
         return node.lastSeenMs() < 0
-                ? "has not been heard since the meta leader changed"
+                ? "has not been heard since the metadata leader changed"
                 : "was last heard " + node.lastSeenMs() / 1000 + " s ago";
     }
 
@@ -295,9 +295,9 @@ final class HealthReport {
                         "EXPORT_ENDED",
                         "gateway "
                                 + gateway.name()
-                                + " has the order to offer "
+                                + " should export "
                                 + ended.volume()
-                                + " and does not any more: "
+                                + " but no longer does: "
                                 + ended.reason(),
                         "mirach attach "
                                 + ended.volume()

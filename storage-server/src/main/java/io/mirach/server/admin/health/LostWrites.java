@@ -66,7 +66,7 @@ public final class LostWrites {
             reasons.add(
                     StatusView.Health.ERROR,
                     "WRITES_LOST",
-                    (meta ? "the meta group" : "pg" + witness.pg)
+                    (meta ? "the metadata group" : "pg" + witness.pg)
                             + " has lost acknowledged "
                             + (meta ? "changes" : "writes")
                             + ", since a data dir went back in time. The replica on "
@@ -74,7 +74,7 @@ public final class LostWrites {
                             + " was "
                             + witness.replica.reason(),
                     (meta
-                                    ? "restart the gateways, and check the last orders"
+                                    ? "restart the gateways, and check the latest configuration changes"
                                     : "check the volumes that use it")
                             + "; then: mirach pg recover pg"
                             + witness.pg
@@ -104,7 +104,7 @@ public final class LostWrites {
         for (Witness witness : ofGroup) {
             leader.orderNode(witness.node, Opcode.DISCARD_OUTVOTED, witness.replica);
             LOG.warn(
-                    "The outvoted log of pg{} on {} is deleted by an administrator's order",
+                    "The outvoted log of pg{} on {} is deleted at an administrator's request",
                     pg,
                     witness.node.name());
         }

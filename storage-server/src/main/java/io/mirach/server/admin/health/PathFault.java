@@ -129,12 +129,12 @@ record PathFault(Kind kind, HostOrderView order, String gateway) {
                             + " --host "
                             + ShellWord.of(order.host());
             case DOWN ->
-                    "start it again; if it is gone for good: mirach gateway rm "
+                    "start it again; if it is permanently lost: mirach gateway rm "
                             + ShellWord.of(gateway)
                             + " --force";
             case NOT_LISTENING -> "put its NVMe address back under 'listen', and restart it";
             case INACCESSIBLE ->
-                    "after a takeover this ends within 30 s; else check that the gateway reaches the nodes";
+                    "after a failover this ends within 30 s; else check that the gateway reaches the nodes";
             case UNUSED ->
                     "check the host's network to that gateway, and connect it there too; see docs/attachments.md";
         };

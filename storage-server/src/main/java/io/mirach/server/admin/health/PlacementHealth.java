@@ -65,7 +65,7 @@ record PlacementHealth(
                                         Health.WARN,
                                         "REPLICA_MISPLACED",
                                         replicasOf(found) + " " + why,
-                                        "mirach levelling show; if nothing is to move, add disks that the pool may use",
+                                        "mirach rebalance show; if nothing is to move, add disks that the pool may use",
                                         items(found)));
         for (Pool pool : new TreeMap<>(Layout.of(image).pools()).values()) {
             if (PoolSpace.groups(image, pool).isEmpty()) {
@@ -86,8 +86,9 @@ record PlacementHealth(
             reasons.add(
                     Health.WARN,
                     "META_GROUP_AT_RISK",
-                    String.join("; ", unmet) + ", but the meta group could lose its quorum then",
-                    "mirach levelling show; if nothing is to move, add nodes to the smaller zones or racks",
+                    String.join("; ", unmet)
+                            + ", but the metadata group could lose its quorum then",
+                    "mirach rebalance show; if nothing is to move, add nodes to the smaller zones or racks",
                     image.metaReplicas().replicas().stream()
                             .map(member -> "member on " + member.node())
                             .toList());
@@ -107,7 +108,7 @@ record PlacementHealth(
             reasons.add(
                     Health.WARN,
                     "NODE_DRAINED",
-                    "node " + node + " is empty, as ordered",
+                    "node " + node + " is drained, as requested",
                     "mirach node remove " + node);
         } else if (stuck.isEmpty()) {
             reasons.add(
@@ -140,7 +141,7 @@ record PlacementHealth(
     private static String replicasOf(List<Prospect.Finding> found) {
         List<String> groups = new ArrayList<>();
         if (found.stream().anyMatch(each -> each.group().placementGroup().isEmpty())) {
-            groups.add("the meta group");
+            groups.add("the metadata group");
         }
         long count =
                 found.stream()

@@ -54,7 +54,7 @@ public final class RecoveredCluster {
     private void judge(MetaState state, MetaRecovery recovery, HealthReasons reasons) {
         ClusterImage image = state.image().orElseThrow();
         String what =
-                "the meta group was recovered from "
+                "the metadata group was recovered from "
                         + recovery.survivor()
                         + " at "
                         + Instant.ofEpochSecond(recovery.atMs() / 1000);
@@ -78,9 +78,9 @@ public final class RecoveredCluster {
                     StatusView.Health.WARN,
                     ClusterRecoveryView.RECOVERED,
                     what
-                            + ", and may have lost the last orders; snapshots and backups do not expire until you end the recovery; volumes that differed from its map: "
+                            + ", and may have lost the latest configuration changes; snapshots and backups do not expire until you end the recovery; volumes that differed from its map: "
                             + findings.size(),
-                    "check them and repeat the last orders, as docs/recovery.md says; then: "
+                    "check them and redo the latest configuration changes, as docs/recovery.md says; then: "
                             + DISCARD,
                     findings);
         }
@@ -88,7 +88,7 @@ public final class RecoveredCluster {
             reasons.add(
                     StatusView.Health.WARN,
                     ClusterRecoveryView.REVOCATIONS_IN_DOUBT,
-                    "keys and tokens that were revoked shortly before the meta group was lost may be valid again",
+                    "keys and tokens that were revoked shortly before the metadata group was lost may be valid again",
                     "revoke them again; see: mirach access ls");
         }
         List<String> kept = kept(image, recovery.awaitsCheck());
@@ -142,7 +142,7 @@ public final class RecoveredCluster {
                         held.node().name()
                                 + ": a replica of "
                                 + (MetaGeneration.isMeta(held.raftGroupId(), image.metaGroupId())
-                                        ? "meta"
+                                        ? "metadata"
                                         : "Raft")
                                 + " group "
                                 + held.raftGroupId());
@@ -197,7 +197,7 @@ public final class RecoveredCluster {
                                 held.raftGroupId(),
                                 Long.MAX_VALUE));
                 LOG.warn(
-                        "The replica of {} on {} is deleted by an administrator's order",
+                        "The replica of {} on {} is deleted at an administrator's request",
                         held.raftGroupId(),
                         held.node().name());
             }

@@ -85,13 +85,13 @@ public final class RollCall {
             outage =
                     new OutageView(
                             ageMs,
-                            "the meta group has no leader",
+                            "the metadata group has no leader",
                             "retry later; if it lasts, tell the cluster's operators");
         } else if (quorum) {
             outage =
                     new OutageView(
                             ageMs,
-                            "the meta group has no leader, although a quorum of its nodes answers"
+                            "the metadata group has no leader, although a quorum of its nodes answers"
                                     + findings(nodes, ageMs),
                             "retry in a few seconds; if it lasts, check the logs and disks of "
                                     + String.join(", ", told.metaNodes())
@@ -100,7 +100,7 @@ public final class RollCall {
             outage =
                     new OutageView(
                             ageMs,
-                            "the meta group has no leader and no quorum: %s reaches %d of its %d members, and needs %d"
+                            "the metadata group has no leader and no quorum: %s reaches %d of its %d members, and needs %d"
                                             .formatted(
                                                     self,
                                                     members - missing.size(),

@@ -70,7 +70,7 @@ public final class SecurityReport {
         if (!trust.closed()) {
             warnings.add(
                     0,
-                    "whoever reaches a port may still do everything; next: mirach cluster close");
+                    "whoever reaches a port may still do everything; next: mirach cluster enforce-auth");
         }
         leader.topology().nodes().keySet().stream()
                 .sorted()
@@ -120,7 +120,7 @@ public final class SecurityReport {
                             + " records behind the audit log");
         }
         if (!ChannelTls.isNative()) {
-            warnings.add("BoringSSL does not load on the meta leader; the JDK's TLS is slower");
+            warnings.add("BoringSSL does not load on the metadata leader; the JDK's TLS is slower");
         }
         return new SecurityView(
                 trust.closed() ? SecurityView.State.CLOSED : SecurityView.State.SECURED, warnings);

@@ -65,10 +65,7 @@ public final class VolumeHealth {
                 Health.WARN,
                 "a host is connected to only one of its two gateways",
                 "connect it to the other one too"),
-        EXPORT_ENDED(
-                Health.WARN,
-                "taken from a gateway that has the order to offer it",
-                "attach it again"),
+        EXPORT_ENDED(Health.WARN, "taken from a gateway that should export it", "attach it again"),
         SCHEDULE_LATE(
                 Health.WARN,
                 "a scheduled snapshot is overdue",

@@ -113,7 +113,7 @@ public final class LeaderForwarding {
         Exchange.endWithCaller();
         boolean read = HttpMessages.isRead(request);
         MirachException last =
-                new MirachException(ErrorCode.NOT_READY, "the meta group has no leader")
+                new MirachException(ErrorCode.NOT_READY, "the metadata group has no leader")
                         .withRemedy("see which nodes run with 'mirach cluster show'");
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             Optional<String> leader = leaderHttpAddress.apply(attempt > 0);
@@ -131,7 +131,7 @@ public final class LeaderForwarding {
                 if (HttpMessages.mayChange(request) && !neverSent(e)) {
                     throw new MirachException(
                             ErrorCode.UNKNOWN_OUTCOME,
-                            "the request was passed on to the meta leader at "
+                            "the request was passed on to the metadata leader at "
                                     + leader.get()
                                     + ", which did not answer; it may have taken effect",
                             e);
@@ -139,7 +139,7 @@ public final class LeaderForwarding {
                 last =
                         new MirachException(
                                 ErrorCode.NOT_READY,
-                                "the meta leader at " + leader.get() + " cannot be reached",
+                                "the metadata leader at " + leader.get() + " cannot be reached",
                                 e);
             }
         }

@@ -158,7 +158,8 @@ public final class MetaLeader {
                                 new MirachException(
                                                 ErrorCode.CONFLICT,
                                                 "the cluster is open, and has no keys or users")
-                                        .withRemedy("mirach cluster secure; see docs/upgrade.md"));
+                                        .withRemedy(
+                                                "mirach cluster enable-tls; see docs/upgrade.md"));
     }
 
     /** Returns the version of the trust, once this node judges callers by it. */
@@ -271,7 +272,7 @@ public final class MetaLeader {
         if (pg == 0) {
             throw new MirachException(
                             ErrorCode.INVALID_ARGUMENT,
-                            "this is for placement groups; the meta group holds no blocks")
+                            "this is for placement groups; the metadata group holds no blocks")
                     .withRemedy("name a placement group of 'mirach pg ls', e.g. pg1");
         }
         return Optional.ofNullable(wholeImage().placementGroups().get(new PlacementGroupId(pg)))
@@ -354,7 +355,7 @@ public final class MetaLeader {
         return (underWay.get() > 0 || changed) && invitesRepetition
                 ? new MirachException(
                                 ErrorCode.UNKNOWN_OUTCOME,
-                                "the order was begun, and may be incomplete: "
+                                "the request was begun, and may be incomplete: "
                                         + failure.getMessage(),
                                 failure)
                         .withRemedy("see what it has changed, then repeat it")

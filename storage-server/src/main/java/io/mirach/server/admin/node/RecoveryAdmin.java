@@ -62,7 +62,7 @@ public final class RecoveryAdmin {
         if (empty && from.isPresent()) {
             throw new MirachException(
                             ErrorCode.INVALID_ARGUMENT,
-                            "a group that begins anew, empty, goes on from no replica")
+                            "a group that is recreated empty uses no surviving replica")
                     .withRemedy("mirach pg recover pg" + pg + " --dry-run");
         }
         leader.awaitObserved();
@@ -98,7 +98,7 @@ public final class RecoveryAdmin {
             refusal =
                     refuse(
                             ErrorCode.CONFLICT,
-                            group.id() + " is about to begin anew there already",
+                            group.id() + " is already being recreated there",
                             "mirach pg ls --watch");
         } else {
             refusal =
@@ -181,7 +181,7 @@ public final class RecoveryAdmin {
                         applied,
                         before.newestIndex()));
         LOG.warn(
-                "{} is recovered with possible loss by an administrator's order, as Raft group {}"
+                "{} is recovered with possible loss at an administrator's request, as Raft group {}"
                         + " instead of {}: {}",
                 group.id(),
                 raftGroupId,
@@ -221,7 +221,7 @@ public final class RecoveryAdmin {
         }
         leader.change(new GroupCommand.DiscardReplaced(group.id(), group.raftGroupId()));
         LOG.warn(
-                "What {} was before its recovery is deleted by an administrator's order",
+                "What {} was before its recovery is deleted at an administrator's request",
                 group.id());
     }
 
@@ -322,7 +322,7 @@ public final class RecoveryAdmin {
             state += "; its store and the readable part of its log can be used";
         }
         if (left.unproven() && left.isUsable() && !left.mixed()) {
-            state += ", unproven: not all of its blocks were compared";
+            state += ", unverified: not all of its blocks were compared";
         }
         return new RecoveryView.ReplicaLeft(
                 left.replica().node(),
@@ -366,7 +366,7 @@ public final class RecoveryAdmin {
                 return refuse(
                         ErrorCode.CONFLICT,
                         name
-                                + " has a majority: "
+                                + " has a quorum: "
                                 + present.size()
                                 + " of "
                                 + voters.size()

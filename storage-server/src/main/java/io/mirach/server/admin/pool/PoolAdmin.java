@@ -91,7 +91,7 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
     }
 
     public LevellingView setLevelling(LevellingRequest request) throws InterruptedException {
-        leader.requireLevel(ClusterLevel.POOLS, "pausing or resuming levelling");
+        leader.requireLevel(ClusterLevel.POOLS, "pausing or resuming rebalancing");
         leader.change(new LayoutCommand.SetLevelling(request.state()));
         return levelling();
     }

@@ -87,7 +87,7 @@ public final class TrashAdmin {
                     ErrorCode.CONFLICT,
                     "volume "
                             + name
-                            + " was deleted for good; it only waits for its clones or snapshots to go");
+                            + " was deleted permanently; it only waits for its clones or snapshots to go");
         }
         VolumeId id = volume.id();
         leader.change(new VolumeCommand.RestoreVolume(id, request.as().orElse(name)));

@@ -353,7 +353,7 @@ public final class ChunkService implements AutoCloseable {
         }
         // A replica that does not lead may be the one that has missed the recovery.
         return group.leads()
-                ? failed(ErrorCode.CONFLICT, id + " was recovered since this order was given")
+                ? failed(ErrorCode.CONFLICT, id + " was recovered since this request was made")
                 : noSuchGroup(id);
     }
 

@@ -169,7 +169,7 @@ final class ChainChanges {
             throw Edit.conflict(
                     "this chain of "
                             + chain.name()
-                            + " is from before the meta group was recovered or reverted",
+                            + " is from before the metadata group was recovered or reverted",
                     "it can be restored from, and removed as a whole");
         }
         return chain;

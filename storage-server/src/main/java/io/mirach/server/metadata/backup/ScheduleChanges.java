@@ -219,7 +219,7 @@ final class ScheduleChanges {
             throw Edit.conflict(
                     "a chain has at most "
                             + BackupRule.MAX_BACKUPS
-                            + " backups that were ordered by hand",
+                            + " backups that were requested by hand",
                     "mirach backup rm");
         }
         edit.set(edit.backups().with(schedule.wishing(true)));

@@ -53,7 +53,7 @@ public final class TrustRules {
                             ErrorCode.CONFLICT,
                             "gateway "
                                     + gateway
-                                    + " takes only the orders of project "
+                                    + " is restricted to project "
                                     + grant.get().ordersOf().orElseThrow()
                                     + ", and volume "
                                     + volume.get().name()

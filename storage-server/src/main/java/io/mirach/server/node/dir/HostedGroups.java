@@ -230,7 +230,11 @@ public final class HostedGroups {
         if (!mayBeCreated && dir(dataDir).host().log(raftGroupId).isEmpty()) {
             throw new MirachException(
                     ErrorCode.CONFLICT,
-                    "the order to create " + id + " as Raft group " + raftGroupId + " is too late");
+                    "the request to create "
+                            + id
+                            + " as Raft group "
+                            + raftGroupId
+                            + " is too late");
         }
         return create(dataDir, members);
     }

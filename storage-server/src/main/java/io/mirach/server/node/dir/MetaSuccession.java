@@ -78,7 +78,7 @@ public final class MetaSuccession {
     static MetadataStateMachine openOther(ChunkStores stores, UUID other, UUID followed) {
         if (MetaGeneration.of(other) < MetaGeneration.of(followed)) {
             throw new StateDamagedException(
-                    "the meta group was recovered, and goes on as Raft group " + followed);
+                    "the metadata group was recovered, and goes on as Raft group " + followed);
         }
         return unheard(stores, other);
     }

@@ -187,7 +187,7 @@ class HealthReportTest extends HeardCluster {
         assertThat(status().health()).isEqualTo(Health.WARN);
         assertThat(texts(status()))
                 .containsExactly(
-                        "REPLICA_MISSING: the meta group and 3 placement groups have a replica on"
+                        "REPLICA_MISSING: the metadata group and 3 placement groups have a replica on"
                                 + " node-2, which is up and does not answer its leader");
     }
 
@@ -202,14 +202,14 @@ class HealthReportTest extends HeardCluster {
         assertThat(texts(status))
                 .containsExactly(
                         "NODE_DOWN: node node-2 was last heard 34 s ago",
-                        "REPLICA_MISSING: the meta group and 3 placement groups have a replica on"
+                        "REPLICA_MISSING: the metadata group and 3 placement groups have a replica on"
                                 + " node-2, which is down");
         Reason missing = status.reasons().get(1);
         assertThat(missing.items())
                 .hasSize(4)
                 .first()
                 .asString()
-                .startsWith("the meta group on node-2")
+                .startsWith("the metadata group on node-2")
                 .endsWith("5 entries behind");
         assertThat(status.reasons().get(0).remedy())
                 .isEqualTo("on that machine: mirach node start --config FILE");
@@ -247,7 +247,7 @@ class HealthReportTest extends HeardCluster {
         heard(3, 0, false);
         assertThat(texts(status()))
                 .containsExactly(
-                        "REPLICA_LAGS: the meta group and 3 placement groups have a replica on"
+                        "REPLICA_LAGS: the metadata group and 3 placement groups have a replica on"
                                 + " node-2 that is up to 5000 entries behind");
     }
 
@@ -258,7 +258,7 @@ class HealthReportTest extends HeardCluster {
         heard(3, 0, false);
         assertThat(texts(status()))
                 .containsExactly(
-                        "REPLICA_NEEDS_BACKFILL: the meta group and 3 placement groups have a"
+                        "REPLICA_NEEDS_BACKFILL: the metadata group and 3 placement groups have a"
                                 + " replica on node-2 that has fallen behind the log that is"
                                 + " kept");
     }
@@ -339,7 +339,7 @@ class HealthReportTest extends HeardCluster {
                         .with(new NodeHeartbeat.Damage(0, 0, Optional.of("records"), List.of())));
         assertThat(texts(status()))
                 .containsExactly(
-                        "REPLICA_DAMAGED: pg2 has a replica on node-3 that is to be made anew; the"
+                        "REPLICA_DAMAGED: pg2 has a replica on node-3 that is to be rebuilt; the"
                                 + " disk may be failing");
         heardBut(report(GROUPS.get(2), 3, List.of()));
         scrubs = new Scrubs.Progress(OptionalInt.empty(), Optional.of("they differ"));
@@ -422,7 +422,7 @@ class HealthReportTest extends HeardCluster {
         assertThat(status.health()).isEqualTo(Health.ERROR);
         assertThat(texts(status).get(0))
                 .isEqualTo(
-                        "PG_NO_LEADER: the meta group and 3 placement groups have no leader:"
+                        "PG_NO_LEADER: the metadata group and 3 placement groups have no leader:"
                                 + " nothing in them is served");
     }
 }

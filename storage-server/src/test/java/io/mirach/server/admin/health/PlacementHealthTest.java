@@ -89,7 +89,7 @@ class PlacementHealthTest {
                 .hasLineCount(1)
                 .contains(
                         "is stuck",
-                        "of the meta group and of 3 placement groups: no other disk",
+                        "of the metadata group and of 3 placement groups: no other disk",
                         "mirach node add",
                         "node-1002 --cancel");
 
@@ -149,7 +149,7 @@ class PlacementHealthTest {
         form(9, Optional.of(3));
         cluster.add("", "", "nvme", DISK);
         assertThat(advice(Layout.Levelling.PAUSED))
-                .contains("--placement-groups auto", "--class nvme", "levelling resume");
+                .contains("--placement-groups auto", "--class nvme", "rebalance resume");
     }
 
     @Test

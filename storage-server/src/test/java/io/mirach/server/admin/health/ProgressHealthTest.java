@@ -223,7 +223,8 @@ class ProgressHealthTest {
         assertThat(status().pgs().degraded()).isEqualTo(1);
         assertThat(status().reasons())
                 .filteredOn(reason -> reason.code().equals("PG_NO_LEADER"))
-                .allSatisfy(reason -> assertThat(reason.detail()).startsWith("the meta group has"));
+                .allSatisfy(
+                        reason -> assertThat(reason.detail()).startsWith("the metadata group has"));
     }
 
     @Test

@@ -271,7 +271,7 @@ class SingleDisksTest {
         groupsWhereNode2Lags.add(new UUID(3, 3));
         assertThat(moves())
                 .extracting(step -> step.group().name())
-                .containsExactly("pg3", "the meta group", "pg1");
+                .containsExactly("pg3", "the metadata group", "pg1");
         assertThat(targets()).containsExactly(dir(3, 1), dir(3, 2), dir(3, 3));
         assertThat(status())
                 .startsWith("DISK_FAILED: disk /disks/0 (/dev/d0) of node node-3 has failed: EIO");

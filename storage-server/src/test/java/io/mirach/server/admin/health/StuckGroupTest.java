@@ -342,7 +342,7 @@ class StuckGroupTest {
                                         0)),
                         List.of(),
                         List.of()));
-        requireRefused(ErrorCode.CONFLICT, "has a majority");
+        requireRefused(ErrorCode.CONFLICT, "has a quorum");
         assertThat(group().state()).isEqualTo(PlacementGroup.State.CREATING);
         assertThat(WholePlan.of(map.image(), sight()))
                 .filteredOn(GroupStep.MoveReplica.class::isInstance)

@@ -117,7 +117,7 @@ class RecoveryAdminTest {
         heard(2, 100, false);
         assertThat(view().survivor()).contains("node-2");
         assertThat(view().replicas())
-                .filteredOn(left -> left.state().contains("unproven"))
+                .filteredOn(left -> left.state().contains("unverified"))
                 .map(RecoveryView.ReplicaLeft::node)
                 .containsExactly("node-1");
         heard(1, 101, false);
@@ -154,7 +154,7 @@ class RecoveryAdminTest {
         assertThat(view().refusal()).as("the vote of an empty log is ignored").isEmpty();
 
         logEnds(3, 100, true, 1, 500);
-        assertThat(view().refusal().orElseThrow().detail()).contains("has a majority");
+        assertThat(view().refusal().orElseThrow().detail()).contains("has a quorum");
     }
 
     @Test
@@ -162,6 +162,6 @@ class RecoveryAdminTest {
         IntStream.rangeClosed(1, 3).forEach(node -> heard(node, 100, true));
         assertThat(view().refusal()).isEmpty();
         heard(3, 100, false);
-        assertThat(view().refusal().orElseThrow().detail()).contains("has a majority");
+        assertThat(view().refusal().orElseThrow().detail()).contains("has a quorum");
     }
 }
