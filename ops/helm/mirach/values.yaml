@@ -10,7 +10,7 @@ image:
   pullSecrets: []
 
 sidecars:
-  # Default: image.registry.
+  # A release's chart has their public registry here. If it is empty, mirror them to image.registry.
   registry: ""
   provisioner: sig-storage/csi-provisioner:v5.3.0
   attacher: sig-storage/csi-attacher:v4.9.0

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.mirach.protocol.Json;
 import java.io.File;
 import java.io.IOException;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PackagesIT {
     private static final Path HOME = Path.of(System.getProperty("mirach.home"));
     private static final String NATIVE_LIBRARY = ".*\\.(so|dll|jnilib)";
+    private static final YAMLMapper YAML = new YAMLMapper();
 
     /** The packages stay here, for CI to compare them with those of a second build. */
     private static final Path MADE = Path.of("target/packages");
@@ -41,13 +44,21 @@ class PackagesIT {
 
     @BeforeAll
     static void makeAndUnpack() throws Exception {
-        for (String tool : List.of("dpkg-deb", "mvn", "bash", "openssl")) {
+        for (String tool : List.of("dpkg-deb", "mvn", "bash", "openssl", "rpmbuild")) {
             assumeTrue(isOnPath(tool), "'" + tool + "' is not installed");
         }
         String key = temp.resolve("release.key").toString();
         run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key);
         run("openssl", "pkey", "-in", key, "-pubout", "-out", publicKey());
-        run("../package", "--from", HOME.toString(), "--to", MADE.toString(), "--sign", key);
+        run(
+                "sh",
+                "-c",
+                "../package --from \"$0\" --to \"$1\" --sign \"$2\" --rpm --chart"
+                        + " --sidecar-registry sidecars.example"
+                        + " --image-registry own.example:5000/a",
+                HOME.toString(),
+                MADE.toString(),
+                key);
         for (Path file : filesBelow(MADE)) {
             if (file.toString().endsWith(".deb")) {
                 String name = run("dpkg-deb", "--field", file.toString(), "Package").strip();
@@ -221,6 +232,45 @@ class PackagesIT {
         for (String earlier : List.of("0.1.0~snapshot20991231000000", "0.5.0+20260101000000")) {
             run("dpkg", "--compare-versions", debianVersion(), "gt", earlier);
         }
+    }
+
+    @Test
+    void rpmInstallsUpgradesAndErasesThem() throws Exception {
+        assumeTrue(System.getProperty("user.name").equals("root"), "this needs root");
+        run("../testing/rpms", MADE.toString());
+    }
+
+    @Test
+    void theChartPullsFromTheRegistriesThatItWasGiven() throws Exception {
+        String values = run("sh", "-c", "tar -xzOf " + MADE + "/mirach-*.tgz mirach/values.yaml");
+        ObjectNode expected = (ObjectNode) YAML.readTree(new File("../helm/mirach/values.yaml"));
+        expected.withObject("/image").put("registry", "own.example:5000/a");
+        expected.withObject("/sidecars").put("registry", "sidecars.example");
+        assertThat(YAML.readTree(values)).isEqualTo(expected);
+    }
+
+    @Test
+    void aReleaseNeedsAKeyAndTheSidecarsRegistry() throws Exception {
+        Map<String, String> refusals =
+                Map.of(
+                        "--release --sidecar-registry a.example", "add --sign",
+                        "--release --sign key", "add --sidecar-registry",
+                        "--sidecar-registry a.example", "add --chart",
+                        "--chart --image-registry https://a.example", "is no registry");
+        for (Map.Entry<String, String> each : refusals.entrySet()) {
+            String command = "../package --to \"$0\"/none " + each.getKey() + "; [ $? = 2 ]";
+            assertThat(run("sh", "-c", command, temp.toString())).contains(each.getValue());
+        }
+    }
+
+    @Test
+    void oneListHasTheChecksumsOfAllPackages() throws IOException {
+        assertThat(Files.readAllLines(MADE.resolve("SHA256SUMS")))
+                .map(line -> MADE.resolve(line.substring(line.indexOf("mirach-"))))
+                .containsExactlyInAnyOrderElementsOf(
+                        filesBelow(MADE).stream()
+                                .filter(file -> !file.toString().contains("SHA256SUMS"))
+                                .toList());
     }
 
     @Test
