@@ -26,22 +26,14 @@ create_disks() {
 }
 
 start_writer() {
-    local kernel xml options='console=ttyS0 quiet panic=0 mirach.step=obey'
-    # As Guest.QUICK_BOOT of the chaos tests: without hardening and self-tests, a boot takes half as long.
-    options+=' mitigations=off cryptomgr.notests init_on_alloc=0 nokaslr rodata=off'
-    options+=' initcall_blacklist=load_system_certificate_list,ftrace_check_for_weak_functions'
-    kernel=$(find /boot -name 'vmlinuz-*-cloud-amd64' | sort -V | sed -n 1p)
-    cp "$kernel" shared/kernel
-    "$ops/guest/make-initramfs.sh" "${kernel#*vmlinuz-}" shared/initrd
+    local xml
     xml=$(
         plain_disk plain vda
         tls_disk tls vdb
         disk encryption '<encryption' luks vdc | sed "s/UUID/$uuid/; s/type='qcow2'/type='raw'/"
         disk encryption '<encryption' qcow2 vdd | sed "s/UUID/$uuid/"
     )
-    start_guest 192 "<kernel>/shared/kernel</kernel><initrd>/shared/initrd</initrd>
-        <cmdline>$options</cmdline>" "$xml"
-    put /writer <"$here/writer"
+    start_small_guest "$xml"
     start_writing "sh /writer ${devices[*]}"
 }
 

@@ -24,8 +24,23 @@ start_guest() {
         <serial type='null'><log file='/var/log/libvirt/qemu/console.log' append='on'/></serial>
         <serial type='pipe'><source path='/shared/guest'/></serial>" >shared/vm1.xml
     on host7 virsh version
-    on host7 virsh create /shared/vm1.xml
+    on host7 virsh define /shared/vm1.xml
+    on host7 virsh start vm1
     answer
+}
+
+# start_small_guest DEVICES: it has no system disk, and the program /writer.
+start_small_guest() {
+    local kernel options='console=ttyS0 quiet panic=0 mirach.step=obey'
+    # As Guest.QUICK_BOOT of the chaos tests: without hardening and self-tests, a boot takes half as long.
+    options+=' mitigations=off cryptomgr.notests init_on_alloc=0 nokaslr rodata=off'
+    options+=' initcall_blacklist=load_system_certificate_list,ftrace_check_for_weak_functions'
+    kernel=$(find /boot -name 'vmlinuz-*-cloud-amd64' | sort -V | sed -n 1p)
+    cp "$kernel" shared/kernel
+    [ -e shared/initrd ] || "$ops/guest/make-initramfs.sh" "${kernel#*vmlinuz-}" shared/initrd
+    start_guest 192 "<kernel>/shared/kernel</kernel><initrd>/shared/initrd</initrd>
+        <cmdline>$options</cmdline>" "$1"
+    put /writer <"$here/writer"
 }
 
 # Prints the output of the guest's command, and returns its exit code.
