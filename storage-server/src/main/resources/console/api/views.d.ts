@@ -86,6 +86,7 @@ export type BackupPolicy = {
   exceptTag?: string | null;
   store: string;
   rules: BackupRule[];
+  keepDeletedMs?: number | null;
 };
 export type BackupPolicyBlocked = {
   volume: string;
@@ -143,6 +144,8 @@ export type Chain = {
   grace?: RetentionGrace | null;
   expiring?: Expiring | null;
   damaged: number[];
+  keepDeletedMs?: number | null;
+  expiresFromMs?: number | null;
 };
 export type ChainState = "SCHEDULED" | "DEMOTED" | "ENDED" | "REMOVING";
 export type Choice = {

@@ -22,12 +22,15 @@ export const writeRule = ({ everyMs, keepMs, lock }) =>
   `every ${writeTime(everyMs)} keep ${writeTime(keepMs)}${lock ? " lock" : ""}`;
 
 /** @param {Chain} chain */
-export const rulesOf = ({ rules, policies, grace, expiring }) =>
+export const rulesOf = ({ rules, policies, grace, expiring, keepDeletedMs, expiresFromMs }) =>
   div(
     rules.map((rule) => p(writeRule(rule))),
     !!policies?.length && note(`Policy ${policies.join(", ")}`),
     graceNotes(grace),
     expiring && note(expiringText(expiring)),
+    expiresFromMs
+      ? p("Deleted; backups expire from ", moment(expiresFromMs))
+      : !!keepDeletedMs && p(`Deleted; backups stay for ${writeTime(keepDeletedMs)} after the trash`),
   );
 
 /** @type {(state: Leaf, job: Job) => Leaf} */

@@ -5,7 +5,7 @@ import { order, post, remove } from "../forms/orders.js";
 import { mirach } from "../text/shell.js";
 import { count } from "../text/units.js";
 import { dotted } from "../text/words.js";
-import { linesOf } from "../text/written.js";
+import { linesOf, readTime, writeTime } from "../text/written.js";
 import { div, p } from "../ui/elements.js";
 import { empty, note } from "../ui/layout.js";
 import { loaded } from "../ui/problems.js";
@@ -51,7 +51,14 @@ const COLUMNS = [
       dotted(!!project && `project ${project}`, !!tag && `tag ${tag}`, !!exceptTag && `except tag ${exceptTag}`),
   },
   { title: "Store", look: "medium", cell: ({ policy }) => policy.store },
-  { title: "Schedule", look: "wide", cell: ({ policy }) => policy.rules.map((rule) => p(writeRule(rule))) },
+  {
+    title: "Schedule",
+    look: "wide",
+    cell: ({ policy: { rules, keepDeletedMs } }) => [
+      rules.map((rule) => p(writeRule(rule))),
+      !!keepDeletedMs && note(`Deleted volumes: keep ${writeTime(keepDeletedMs)}`),
+    ],
+  },
   {
     title: "Backed up",
     cell: ({ backedUp, volumes, blocked, problems: [first] }) => [
@@ -80,13 +87,27 @@ const setPolicy = (current) =>
         initial: current?.store,
       },
       rulesField(current),
+      {
+        name: "keepDeleted",
+        title: "Keep deleted volumes",
+        example: "30d",
+        hint: "Their backups stay this long after the trash, then expire by the rules. Empty: until removed.",
+        initial: current?.keepDeletedMs ? writeTime(current.keepDeletedMs) : "",
+      },
     ],
     plan({ store, ...values }) {
       const name = current?.name ?? values.name;
       const [project, tag, exceptTag] = [values.project, values.tag, values.exceptTag].map((text) => text || undefined);
       const rules = linesOf(values.rules).map(readBackupRule);
-      const body = { policy: { name, project, tag, exceptTag, store, rules } };
-      const command = mirach("backup policy set", [name], { project, tag, "except-tag": exceptTag, to: store });
+      const keepDeletedMs = values.keepDeleted ? readTime(values.keepDeleted) : undefined;
+      const body = { policy: { name, project, tag, exceptTag, store, rules, keepDeletedMs } };
+      const command = mirach("backup policy set", [name], {
+        project,
+        tag,
+        "except-tag": exceptTag,
+        to: store,
+        "keep-deleted": keepDeletedMs ? writeTime(keepDeletedMs) : undefined,
+      });
       return {
         orders: [order([command, ...rules.map(optionsOf)].join(" "), post(v1`/backup-policies`, body))],
         previews: name !== NAME_FIELD.needed && !!(project || tag) && [post(v1`/backup-policy-preview`, body)],

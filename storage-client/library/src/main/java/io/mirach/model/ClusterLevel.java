@@ -55,6 +55,9 @@ public record ClusterLevel(int inForce, int required) {
      */
     public static final int KEPT_RETENTION = 6;
 
+    /** From this level on a backup policy can expire the backups of deleted volumes. */
+    public static final int DELETED_VOLUMES = 6;
+
     /** From this level on a cluster can have alert targets. */
     public static final int ALERTS = 6;
 

@@ -211,6 +211,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                             .orElse(""),
                     chain.id(),
                     BackupWording.of(chain.rules())
+                            + BackupWording.expiry(chain)
                             + (chain.policies().isEmpty()
                                     ? ""
                                     : "; policy " + String.join(", ", chain.policies()))

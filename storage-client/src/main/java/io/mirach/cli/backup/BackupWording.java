@@ -31,6 +31,21 @@ final class BackupWording {
                 .collect(Collectors.joining(", "));
     }
 
+    /** Empty unless a policy expires the backups of the chain's deleted volume. */
+    static String expiry(ChainView chain) {
+        return chain.expiresFromMs()
+                .map(atMs -> "deleted; backups expire from " + Wording.moment(atMs))
+                .or(
+                        () ->
+                                chain.keepDeletedMs()
+                                        .map(
+                                                ms ->
+                                                        "deleted; backups stay for "
+                                                                + TimeSpan.format(ms)
+                                                                + " after the trash"))
+                .orElse("");
+    }
+
     static String of(JobProgress job) {
         return ByteSize.format(job.doneBytes())
                 + (job.totalBytes() == 0 ? "" : " of " + ByteSize.format(job.totalBytes()))

@@ -12,6 +12,7 @@ import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.RetentionCommand;
 import io.mirach.cli.Table;
+import io.mirach.cli.TimeSpan;
 import io.mirach.model.Printable;
 import io.mirach.model.backup.BackupPolicy;
 import java.io.PrintWriter;
@@ -45,6 +46,13 @@ final class PolicyCommands {
                 .collect(Collectors.joining(", "));
     }
 
+    private static String retention(BackupPolicy policy) {
+        return BackupWording.of(policy.rules())
+                + policy.keepDeletedMs()
+                        .map(ms -> "; deleted volumes for " + TimeSpan.format(ms))
+                        .orElse("");
+    }
+
     private static void printProblems(BackupPolicyView view, PrintWriter out) {
         view.problems()
                 .forEach(
@@ -66,7 +74,7 @@ final class PolicyCommands {
                 "",
                 "Examples:",
                 "  mirach backup policy set shop --project shop --to paris --every 1d --keep 30d",
-                "  mirach backup policy set gold --tag backup=gold --to paris --every 1h --keep 7d"
+                "  mirach backup policy set gold --tag backup=gold --to paris --every 1h --keep 7d --keep-deleted 30d"
             })
     static final class SetPolicy extends RetentionCommand {
         @Parameters(paramLabel = "NAME", description = "The policy's name.")
@@ -99,6 +107,13 @@ final class PolicyCommands {
         @ArgGroup(exclusive = false, multiplicity = "1..*")
         List<BackupScheduleCommand.RuleOptions> rules = new ArrayList<>();
 
+        @Option(
+                names = "--keep-deleted",
+                paramLabel = "TIME",
+                description =
+                        "Keep all backups of a deleted volume for this long after it leaves the trash, then expire them by their rules. Applies to volumes that are deleted from now on. Default: keep them until 'mirach backup rm'.")
+        Optional<String> keepDeleted = Optional.empty();
+
         SetPolicy() {
             super("backups");
         }
@@ -110,7 +125,8 @@ final class PolicyCommands {
                     tag,
                     exceptTag,
                     target,
-                    rules.stream().map(BackupScheduleCommand.RuleOptions::rule).toList());
+                    rules.stream().map(BackupScheduleCommand.RuleOptions::rule).toList(),
+                    keepDeleted.map(text -> TimeSpan.parse("--keep-deleted", text).toMillis()));
         }
 
         private BackupPolicyRequest body(String target) {
@@ -150,7 +166,7 @@ final class PolicyCommands {
                             + ") to "
                             + policy.store()
                             + ": "
-                            + BackupWording.of(policy.rules()));
+                            + retention(policy));
         }
 
         @Override
@@ -212,7 +228,7 @@ final class PolicyCommands {
                         view.backedUp(),
                         view.ownSchedule(),
                         view.blocked(),
-                        BackupWording.of(policy.rules()));
+                        retention(policy));
             }
             table.print(out, "");
             views.forEach(view -> printProblems(view, out));

@@ -38,8 +38,10 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Dispatch {
     private static final long POLICIES_EVERY_MS = 1_000;
+    private static final long DELETED_EVERY_MS = 10_000;
 
     private final AtomicLong policiesAtMs = new AtomicLong();
+    private final AtomicLong deletedAtMs = new AtomicLong();
     private final Shortlist shortlist = new Shortlist();
     private final MetaGroup meta;
     private final ClusterMap map;
@@ -93,18 +95,33 @@ public final class Dispatch {
 
     /** New jobs for a worker that was heard. */
     public CompletableFuture<List<WorkView.Given>> jobs(String worker) {
-        return applyPolicies().thenCombine(planned(worker), (applied, jobs) -> jobs);
+        return CompletableFuture.allOf(applyPolicies(), expireDeleted())
+                .thenCombine(planned(worker), (applied, jobs) -> jobs);
+    }
+
+    private static boolean takesTurn(AtomicLong lastAtMs, long everyMs, long nowMs) {
+        long lastMs = lastAtMs.get();
+        return Math.abs(nowMs - lastMs) >= everyMs && lastAtMs.compareAndSet(lastMs, nowMs);
+    }
+
+    private CompletableFuture<?> expireDeleted() {
+        AgreedTime time = clock.time();
+        Optional<BackupChange> change =
+                takesTurn(deletedAtMs, DELETED_EVERY_MS, time.nowMs())
+                        ? new RetentionClock(meta.state(), time).expiryOfDeleted()
+                        : Optional.empty();
+        return change.isEmpty()
+                ? CompletableFuture.completedFuture(change)
+                : meta.propose(new BackupCommand(change.get())).thenRun(workers()::tell);
     }
 
     /** It compares states, so it misses no way in which a volume, tag or key can come or go. */
     private CompletableFuture<?> applyPolicies() {
         BackupPlan plan = plan();
         long nowMs = plan.time().toSchedule();
-        long lastMs = policiesAtMs.get();
         RetentionClock retention = new RetentionClock(meta.state(), plan.time());
         List<VolumeId> outdated =
-                Math.abs(nowMs - lastMs) >= POLICIES_EVERY_MS
-                                && policiesAtMs.compareAndSet(lastMs, nowMs)
+                takesTurn(policiesAtMs, POLICIES_EVERY_MS, nowMs)
                         ? new Coverage(plan.backups())
                                 .outdated(plan.image()).stream()
                                         .filter(retention::mayCatchUp)

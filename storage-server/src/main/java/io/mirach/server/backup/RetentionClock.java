@@ -11,6 +11,7 @@ import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.backup.DeletedVolumes;
 import io.mirach.server.metadata.backup.Retention;
 import io.mirach.server.metadata.backup.RuleChange;
 import io.mirach.server.metadata.backup.Schedule;
@@ -35,6 +36,15 @@ public record RetentionClock(MetaState state, AgreedTime time) {
 
     private boolean keepsPromises() {
         return state.level().inForce() >= ClusterLevel.KEPT_RETENTION;
+    }
+
+    /** What to log for the chains of deleted volumes, which get no backup to count back from. */
+    public Optional<BackupChange> expiryOfDeleted() {
+        return state.image()
+                .filter(any -> time.expires())
+                .map(image -> new DeletedVolumes(state.backups(), image, time.nowMs()).due())
+                .filter(due -> !due.isEmpty())
+                .map(due -> new BackupChange.ExpireDeleted(due, time.nowMs()));
     }
 
     /** Whether the policies may change its schedules now. New ones put no backup at risk. */

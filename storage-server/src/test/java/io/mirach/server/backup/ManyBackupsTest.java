@@ -72,7 +72,8 @@ class ManyBackupsTest {
                         Optional.empty(),
                         Optional.empty(),
                         "paris",
-                        List.of(new BackupRule(10_000, 3_600_000, false)));
+                        List.of(new BackupRule(10_000, 3_600_000, false)),
+                        Optional.empty());
         change(new BackupChange.SetPolicy(policy, Optional.empty(), nowMs, SEED));
     }
 

@@ -43,7 +43,13 @@ class BackupPoliciesTest {
     private void set(String name, Optional<String> project, Optional<String> tag, BackupRule rule) {
         var policy =
                 new BackupPolicy(
-                        name, project, tag, Optional.of("scratch"), "paris", List.of(rule));
+                        name,
+                        project,
+                        tag,
+                        Optional.of("scratch"),
+                        "paris",
+                        List.of(rule),
+                        Optional.empty());
         site.change(new BackupChange.SetPolicy(policy, Optional.empty(), site.nowMs, site.seed));
     }
 

@@ -88,7 +88,14 @@ class PromisedRetentionTest {
     private void policy(String name, List<BackupRule> rules, Optional<Long> graceMs) {
         Optional<String> none = Optional.empty();
         var policy =
-                new BackupPolicy(name, none, Optional.of("backup=" + name), none, "paris", rules);
+                new BackupPolicy(
+                        name,
+                        none,
+                        Optional.of("backup=" + name),
+                        none,
+                        "paris",
+                        rules,
+                        Optional.empty());
         change(new BackupChange.SetPolicy(policy, graceMs, time().toSchedule(), site.seed));
     }
 

@@ -22,7 +22,12 @@ class BackupModelTest {
         assertThat(traces).as("a seed repeats its run").hasSize(SEEDS + 2).endsWith(traces.get(1));
         assertThat(printed.substring(printed.indexOf("steps that succeeded")))
                 .as("each kind of step succeeds repeatedly")
-                .contains("promote lossless=", "fail back=", "retire key version=", "revert=")
+                .contains(
+                        "promote lossless=",
+                        "fail back=",
+                        "retire key version=",
+                        "revert=",
+                        "expire deleted=")
                 .doesNotContainPattern("=[01]\\b");
     }
 }

@@ -86,10 +86,14 @@ class OpenConsoleIT extends ConsoleCases {
             pasting.choose("nas/saved", "Restore").type("Name", "saved-too").send("Restore");
 
             tab.visit("/backup-policies", "Policies");
-            clicking.press("New policy").type("Name", "gold").type("Tag", "backup=gold");
+            clicking.press("New policy")
+                    .type("Name", "gold")
+                    .type("Tag", "backup=gold")
+                    .type("Keep deleted volumes", "30d");
             tab.shows("Nothing expires now");
             clicking.send("Save");
             tab.shows("tag backup=gold");
+            tab.shows("Deleted volumes: keep 30d");
             clicking.choose("gold", "Remove").send("Remove");
             tab.shows("No policies");
 

@@ -30,6 +30,9 @@ import java.util.UUID;
  * @param grace after a change of retention
  * @param expiring the backups that only the grace period retains
  * @param damaged the numbers of the backups that cannot be restored
+ * @param keepDeletedMs if its volume was deleted and a policy expires its backups: how long they
+ *     all stay once the volume has left the trash
+ * @param expiresFromMs the end of that time; absent while the volume is in the trash
  */
 public record ChainView(
         UUID id,
@@ -56,7 +59,9 @@ public record ChainView(
         List<String> policies,
         Optional<RetentionGrace> grace,
         Optional<ExpiringView> expiring,
-        List<Long> damaged) {
+        List<Long> damaged,
+        Optional<Long> keepDeletedMs,
+        Optional<Long> expiresFromMs) {
     public ChainView {
         // Older clusters tell only of the newest.
         if (damaged == null || damaged.isEmpty()) {
@@ -70,7 +75,9 @@ public record ChainView(
         SCHEDULED,
         /** Its volume cannot be attached. One last backup is made. */
         DEMOTED,
-        /** It gets no further backups, and keeps those that it has. */
+        /**
+         * It gets no further backups, and keeps those that it has, unless a policy expires them.
+         */
         ENDED,
         /** Its objects are deleted, as soon as their locks allow. */
         REMOVING
@@ -124,6 +131,8 @@ public record ChainView(
                 List.of(),
                 Optional.empty(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
     }
 }

@@ -1,5 +1,6 @@
 package io.mirach.model.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
 import java.util.List;
@@ -13,6 +14,8 @@ import java.util.Optional;
  * @param project the volume's project
  * @param tag KEY or KEY=VALUE, which the volume has
  * @param exceptTag KEY or KEY=VALUE, which the volume does not have
+ * @param keepDeletedMs how long all backups of a deleted volume stay once it has left the trash;
+ *     then they expire by their rules. If absent, they stay until they are removed
  */
 public record BackupPolicy(
         String name,
@@ -20,7 +23,8 @@ public record BackupPolicy(
         Optional<String> tag,
         Optional<String> exceptTag,
         String store,
-        List<BackupRule> rules) {
+        List<BackupRule> rules,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> keepDeletedMs) {
     public BackupPolicy {
         VolumeName.check(name);
         VolumeName.check(store);
@@ -28,12 +32,20 @@ public record BackupPolicy(
         tag.ifPresent(BackupPolicy::checkTag);
         exceptTag.ifPresent(BackupPolicy::checkTag);
         rules = BackupRule.check(rules);
+        if (keepDeletedMs
+                .filter(ms -> ms < BackupRule.MIN_EVERY_MS || ms > BackupRule.MAX_KEEP_MS)
+                .isPresent()) {
+            throw new IllegalArgumentException(
+                    "a policy keeps the backups of deleted volumes for 10 s to ten years");
+        }
     }
 
-    private static void checkTag(String tag) {
+    /** Fails with IllegalArgumentException unless it is KEY or KEY=VALUE. */
+    public static String checkTag(String tag) {
         String[] parts = tag.split("=", 2);
         new VolumeLabels(
                 VolumeLabels.DEFAULT_PROJECT, Map.of(parts[0], parts.length > 1 ? parts[1] : ""));
+        return tag;
     }
 
     public boolean matches(VolumeLabels labels) {

@@ -17,7 +17,7 @@ public record BackupRule(long everyMs, long keepMs, Boolean lock) {
     public static final long MIN_EVERY_MS = 10_000;
     public static final int MAX_BACKUPS = 2000;
     private static final int MAX_RULES = 16;
-    private static final long MAX_KEEP_MS = 3660L * 24 * 3600 * 1000;
+    static final long MAX_KEEP_MS = 3660L * 24 * 3600 * 1000;
 
     public BackupRule {
         lock = Objects.requireNonNullElse(lock, false);

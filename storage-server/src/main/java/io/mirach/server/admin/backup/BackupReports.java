@@ -230,7 +230,9 @@ public final class BackupReports {
                 grace,
                 grace.flatMap(
                         any -> new ScheduleComparison(backups, backups, nowMs).expiring(chain)),
-                chain.damaged());
+                chain.damaged(),
+                chain.expiry().map(Chain.Deleted::keepMs),
+                chain.expiry().flatMap(Chain.Deleted::expiresFromMs));
     }
 
     private boolean isLate(long takenAtMs, List<BackupRule> rules) {

@@ -142,6 +142,12 @@ public final class ChainAdmin {
 
     private BackupChange changeOf(BackupPolicyRequest request) {
         desk.leader().requireLevel(ClusterLevel.POLICIES, "a backup policy");
+        if (request.policy().keepDeletedMs().isPresent()) {
+            desk.leader()
+                    .requireLevel(
+                            ClusterLevel.DELETED_VOLUMES,
+                            "expiring the backups of deleted volumes");
+        }
         return toLog(
                 new BackupChange.SetPolicy(
                         request.policy(),

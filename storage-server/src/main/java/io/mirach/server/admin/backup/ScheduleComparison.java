@@ -94,7 +94,8 @@ public record ScheduleComparison(Backups before, Backups after, long nowMs) {
                 + option("--except-tag", policy.exceptTag())
                 + " --to "
                 + policy.store()
-                + optionsOf(policy.rules());
+                + optionsOf(policy.rules())
+                + option("--keep-deleted", policy.keepDeletedMs().map(WrittenTime::format));
     }
 
     private static String option(String name, Optional<String> value) {

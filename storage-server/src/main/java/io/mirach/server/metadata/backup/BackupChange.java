@@ -29,6 +29,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = BackupChange.RemovePolicy.class, name = "remove-policy"),
     @JsonSubTypes.Type(value = BackupChange.ApplyPolicies.class, name = "apply-policies"),
     @JsonSubTypes.Type(value = BackupChange.Retaining.class, name = "retaining"),
+    @JsonSubTypes.Type(value = BackupChange.ExpireDeleted.class, name = "expire-deleted"),
     @JsonSubTypes.Type(value = BackupChange.OrderBackup.class, name = "order-backup"),
     @JsonSubTypes.Type(value = BackupChange.Demote.class, name = "demote"),
     @JsonSubTypes.Type(value = BackupChange.Begin.class, name = "begin"),
@@ -140,6 +141,13 @@ public sealed interface BackupChange {
     record SetPolicy(BackupPolicy policy, Optional<Long> graceMs, long atMs, UUID seed)
             implements OfPolicies {
         @Override
+        public int level() {
+            return policy.keepDeletedMs().isPresent()
+                    ? ClusterLevel.DELETED_VOLUMES
+                    : ClusterLevel.POLICIES;
+        }
+
+        @Override
         public long applyTo(Edit edit, Replacing replacing) {
             new PolicyChanges(edit, atMs, seed, replacing).set(policy, graceMs);
             return 0;
@@ -173,6 +181,20 @@ public sealed interface BackupChange {
         @Override
         public long applyTo(Edit edit) {
             return change.applyTo(edit, time);
+        }
+    }
+
+    /** Tells these chains of deleted volumes a time on which the clocks agree. */
+    record ExpireDeleted(List<UUID> chains, long atMs) implements BackupChange {
+        @Override
+        public int level() {
+            return ClusterLevel.DELETED_VOLUMES;
+        }
+
+        @Override
+        public long applyTo(Edit edit) {
+            DeletedVolumes.expire(edit, chains, atMs);
+            return 0;
         }
     }
 

@@ -1,6 +1,7 @@
 package io.mirach.server.metadata.backup;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.mirach.model.RetentionGrace;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupRule;
@@ -34,6 +35,8 @@ import java.util.stream.Stream;
  * @param dismissed successors against which a person has kept this volume's data
  * @param expired backups whose manifests are still to be deleted
  * @param verifying the backup that somebody wants verified
+ * @param owed by policies that no longer match; from level 6 on
+ * @param deleted if it ended with its volume's deletion, and policies expire it; from level 6 on
  */
 public record Chain(
         UUID id,
@@ -56,7 +59,9 @@ public record Chain(
         List<Long> expired,
         Optional<Long> verifying,
         Daily shares,
-        Daily sweeps) {
+        Daily sweeps,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Owed> owed,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Deleted> deleted) {
 
     public Chain {
         dismissed = Objects.requireNonNullElse(dismissed, List.of());
@@ -129,6 +134,38 @@ public record Chain(
      */
     public record Described(ChainRecord record, boolean stored) {}
 
+    /**
+     * How long the backups up to that number must stay if their volume is deleted.
+     *
+     * @param keepMs empty for ever
+     */
+    public record Owed(long number, Optional<Long> keepMs) {}
+
+    /**
+     * What retains the backups of a deleted volume, in place of its schedule.
+     *
+     * @param keepMs the longest that its policies have promised since the deletion
+     * @param goneAtMs when the leader found that the volume had left the trash
+     */
+    public record Deleted(
+            List<String> policies,
+            List<BackupRule> rules,
+            Optional<RetentionGrace> grace,
+            long keepMs,
+            Optional<Long> goneAtMs) {
+        public Optional<Long> expiresFromMs() {
+            return goneAtMs.map(atMs -> atMs + keepMs);
+        }
+
+        Deleted keptAtLeast(long ms) {
+            return new Deleted(policies, rules, grace, Math.max(keepMs, ms), goneAtMs);
+        }
+
+        Deleted goneAt(long atMs) {
+            return new Deleted(policies, rules, grace, keepMs, Optional.of(atMs));
+        }
+    }
+
     static Chain begun(UUID id, String store, Volume volume, ChainTerms terms) {
         Daily never = new Daily(0, terms.begunAtMs());
         return new Chain(
@@ -152,7 +189,16 @@ public record Chain(
                 List.of(),
                 Optional.empty(),
                 never,
-                never);
+                never,
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    /**
+     * A frozen chain has none: its volume may have come back in a part of the log that was lost.
+     */
+    public Optional<Deleted> expiry() {
+        return deleted.filter(any -> phase == Phase.ENDED);
     }
 
     /** The numbers of the kept backups that are marked as damaged, ascending. */
@@ -207,6 +253,8 @@ public record Chain(
         Optional<Long> verifying;
         Daily shares;
         Daily sweeps;
+        Optional<Owed> owed;
+        Optional<Deleted> deleted;
 
         private Draft(Chain chain) {
             name = chain.name;
@@ -225,6 +273,8 @@ public record Chain(
             verifying = chain.verifying;
             shares = chain.shares;
             sweeps = chain.sweeps;
+            owed = chain.owed;
+            deleted = chain.deleted;
         }
 
         /** What is left out of {@code expired} is found by a sweep. */
@@ -282,6 +332,8 @@ public record Chain(
                 List.copyOf(d.expired),
                 d.verifying,
                 d.shares,
-                d.sweeps);
+                d.sweeps,
+                d.owed,
+                d.deleted);
     }
 }

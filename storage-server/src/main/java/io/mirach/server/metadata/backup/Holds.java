@@ -3,6 +3,7 @@ package io.mirach.server.metadata.backup;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
@@ -39,7 +40,16 @@ public final class Holds {
             }
         }
         for (VolumeId id : new TreeSet<>(after.volumesChangedSince(before))) {
-            before.volumes().find(id).filter(Volume::exists).ifPresent(was -> follow(edit, was));
+            Optional<Volume> was = before.volumes().find(id);
+            if (was.filter(Volume::exists).isPresent()) {
+                follow(edit, was.get());
+            } else if (was.isPresent()
+                    && after.volumes().find(id).filter(Volume::exists).isPresent()
+                    && edit.level() >= ClusterLevel.DELETED_VOLUMES) {
+                // It is back from the trash, perhaps under another name.
+                DeletedVolumes.unmark(edit, id);
+                follow(edit, was.get());
+            }
         }
         if (after.projects().size() < before.projects().size()) {
             before.projects().keySet().stream()
@@ -103,6 +113,7 @@ public final class Holds {
         VolumeId id = was.id();
         Optional<Volume> now = edit.image().volumes().find(id).filter(Volume::exists);
         if (now.isEmpty()) {
+            DeletedVolumes.mark(edit, was);
             edit.backups().chainsOf(id).forEach(chain -> ScheduleChanges.end(edit, chain.id()));
             return;
         }

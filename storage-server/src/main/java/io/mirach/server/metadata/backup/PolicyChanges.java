@@ -34,6 +34,7 @@ record PolicyChanges(Edit edit, long atMs, UUID seed, Replacing replacing) {
         edit.drawId();
         edit.set(edit.backups().with(policy));
         requireWithinLimits(policy);
+        DeletedVolumes.followPolicies(edit);
         Coverage coverage = new Coverage(edit.backups());
         for (Schedule schedule : edit.backups().schedules().values()) {
             if (schedule.policies().contains(policy.name())) {
@@ -71,6 +72,7 @@ record PolicyChanges(Edit edit, long atMs, UUID seed, Replacing replacing) {
             throw Backups.missing("backup policy '" + name + "'", "mirach backup policy ls");
         }
         edit.set(edit.backups().withPolicies(edit.backups().policies().minus(name)));
+        DeletedVolumes.followPolicies(edit);
         catchUp();
     }
 
@@ -110,6 +112,7 @@ record PolicyChanges(Edit edit, long atMs, UUID seed, Replacing replacing) {
 
     private void change(
             Schedule old, Coverage.Wanted next, RuleChange.Cause cause, Optional<Long> graceMs) {
+        DeletedVolumes.beforeHandover(edit, old, next.policies());
         Optional<RetentionGrace> grace =
                 replacing.grace(
                         List.of(Retention.before(edit.backups(), old)),

@@ -2,6 +2,7 @@ package io.mirach.server.metadata.backup;
 
 import io.mirach.model.RetentionGrace;
 import io.mirach.model.SnapshotSchedule;
+import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupRule;
 import java.util.Collections;
 import java.util.Comparator;
@@ -99,12 +100,34 @@ public final class Retention {
 
     /** The same, with what the schedule's grace period retains. */
     public static Set<Long> wantedMs(List<Chain> chains, Schedule schedule, long newestMs) {
-        Set<Long> wanted = wantedMs(chains, schedule.rules(), newestMs);
-        RetentionGrace.previousOf(schedule.grace())
+        return wantedMs(chains, schedule.rules(), schedule.grace(), newestMs);
+    }
+
+    static Set<Long> wantedMs(
+            List<Chain> chains,
+            List<BackupRule> rules,
+            Optional<RetentionGrace> grace,
+            long newestMs) {
+        Set<Long> wanted = wantedMs(chains, rules, newestMs);
+        RetentionGrace.previousOf(grace)
                 .filter(old -> old.untilMs() > newestMs)
                 .flatMap(old -> retainedMs(chains, old, newestMs))
                 .forEach(wanted::add);
         return wanted;
+    }
+
+    /** The times of the backups that are being restored or verified, which stay too. */
+    static Set<Long> inUseMs(List<Chain> chains, Set<BackupId> restored) {
+        Set<Long> used = new HashSet<>();
+        for (Chain chain : chains) {
+            for (Chain.Kept each : chain.kept()) {
+                if (restored.contains(new BackupId(chain.id(), each.number()))
+                        || chain.verifying().equals(Optional.of(each.number()))) {
+                    used.add(each.takenAtMs());
+                }
+            }
+        }
+        return used;
     }
 
     private static Stream<Long> retainedMs(

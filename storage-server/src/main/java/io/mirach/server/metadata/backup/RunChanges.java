@@ -186,15 +186,7 @@ final class RunChanges {
     }
 
     private static void expire(Edit edit, List<Chain> chains, Set<Long> wantedMs) {
-        Set<BackupId> restored = edit.backups().beingRestored();
-        for (Chain chain : chains) {
-            chain.kept().stream()
-                    .filter(
-                            each ->
-                                    restored.contains(new BackupId(chain.id(), each.number()))
-                                            || chain.verifying().equals(Optional.of(each.number())))
-                    .forEach(each -> wantedMs.add(each.takenAtMs()));
-        }
+        wantedMs.addAll(Retention.inUseMs(chains, edit.backups().beingRestored()));
         chains.forEach(
                 chain ->
                         edit.change(

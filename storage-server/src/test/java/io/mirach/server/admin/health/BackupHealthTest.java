@@ -256,7 +256,8 @@ class BackupHealthTest {
                         Optional.empty(),
                         Optional.empty(),
                         "paris",
-                        List.of(new BackupRule(60_000, 60_000, false)));
+                        List.of(new BackupRule(60_000, 60_000, false)),
+                        Optional.empty());
         for (boolean unscheduled : List.of(false, true)) {
             assertThat(codes()).isEmpty();
             policies.add(

@@ -73,12 +73,18 @@ public final class BackupScenario {
         faults.calm();
         stage.anyOf(ledger.disks.stream().filter(Disk::exists).toList())
                 .ifPresent(retention::changeUnderWrongClocks);
-        for (int i = 0; i < LAST_RESTORES; i++) {
+        restoreSome(LAST_RESTORES);
+        new DeletionSteps(stage, volumes, retention, standbys, faults).run(stage.sites.get(0));
+        restoreSome(2);
+        stage.hosts.forEach(WorkerHost::stop);
+        world.pause(World.SECOND);
+    }
+
+    private void restoreSome(int count) {
+        for (int i = 0; i < count; i++) {
             stage.anyOf(ledger.promised())
                     .ifPresent(backup -> restores.byNumber(world.oneOf(stage.sites), backup, true));
         }
-        stage.hosts.forEach(WorkerHost::stop);
-        world.pause(World.SECOND);
     }
 
     private void step(Site site) {

@@ -74,6 +74,7 @@ final class Ledger implements Bucket.Watcher {
 
     /** The backups that a user could count on from that time until now, the oldest first. */
     List<Taken> promised(long sinceMs) {
+        promises.ageDeleted();
         return all.stream()
                 .filter(
                         each ->

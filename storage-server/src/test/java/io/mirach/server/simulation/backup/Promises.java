@@ -1,5 +1,7 @@
 package io.mirach.server.simulation.backup;
 
+import io.mirach.model.Volume;
+import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.metadata.BackupCommand;
@@ -7,6 +9,7 @@ import io.mirach.server.metadata.CommandParts;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Schedule;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,13 +36,36 @@ final class Promises implements Site.Watcher {
         final boolean manual;
         final List<Replaced> replaced = new ArrayList<>();
 
+        /** After a deletion, by the policies from before a retagging. */
+        long keepDeletedMs;
+
         Promise(Taken backup, boolean manual) {
             this.backup = backup;
             this.manual = manual;
         }
     }
 
+    /**
+     * A volume that was deleted under policies that all expire such backups.
+     *
+     * @param metaGroup of its cluster, until that is recovered
+     * @param known the backups that its cluster knew then
+     * @param goneAtMs when it left the trash
+     */
+    private record Deleted(
+            Disk disk,
+            UUID metaGroup,
+            Schedule schedule,
+            List<Promise> known,
+            long keepMs,
+            long goneAtMs) {
+        Deleted with(long nextKeepMs, long nextGoneAtMs) {
+            return new Deleted(disk, metaGroup, schedule, known, nextKeepMs, nextGoneAtMs);
+        }
+    }
+
     private final Map<UUID, List<Promise>> byChain = new HashMap<>();
+    private final List<Deleted> deleted = new ArrayList<>();
 
     void begun(Site site, Taken backup) {
         boolean manual =
@@ -66,11 +92,110 @@ final class Promises implements Site.Watcher {
                                     present ->
                                             dateMs(each, present.rules())
                                                     <= Math.min(newest.atMs, nowMs))
-                    && each.replaced.stream()
-                            .allMatch(old -> Math.min(old.dateMs, old.graceEndMs) <= nowMs)) {
+                    && isPastReplaced(each, nowMs)) {
                 each.backup.mayExpire = true;
             }
         }
+    }
+
+    private static boolean isPastReplaced(Promise promise, long nowMs) {
+        return promise.replaced.stream()
+                .allMatch(old -> Math.min(old.dateMs, old.graceEndMs) <= nowMs);
+    }
+
+    /** The backups of deleted volumes go by the time alone. */
+    void ageDeleted() {
+        long nowMs = Scheduler.wallTimeMs();
+        for (Deleted volume : deleted) {
+            for (Promise each : volume.known) {
+                each.backup.mayExpire |=
+                        volume.goneAtMs <= nowMs - Math.max(volume.keepMs, each.keepDeletedMs)
+                                && dateMs(each, volume.schedule.rules()) <= nowMs
+                                && isPastReplaced(each, nowMs);
+            }
+        }
+    }
+
+    /** Long.MAX_VALUE for ever. */
+    private static long keepDeletedMs(Backups backups, Schedule schedule) {
+        return schedule.policies().stream()
+                .mapToLong(
+                        name ->
+                                Optional.ofNullable(backups.policies().get(name))
+                                        .flatMap(BackupPolicy::keepDeletedMs)
+                                        .orElse(Long.MAX_VALUE))
+                .max()
+                .orElse(Long.MAX_VALUE);
+    }
+
+    private void noteDeletion(Backups before, Schedule schedule, Chain chain) {
+        List<Promise> known =
+                of(chain.id()).stream()
+                        .filter(
+                                each ->
+                                        chain.kept().stream()
+                                                .anyMatch(
+                                                        kept ->
+                                                                kept.number()
+                                                                                == each.backup.id
+                                                                                        .number()
+                                                                        && kept.takenAtMs()
+                                                                                == each.backup
+                                                                                        .atMs))
+                        .toList();
+        if (known.isEmpty() || schedule.demoted() || chain.split().isPresent()) {
+            return;
+        }
+        // A chain also ends while its volume exists. Then changed() withdraws this at once.
+        Disk disk = known.get(0).backup.disk;
+        deleted.add(
+                new Deleted(
+                        disk,
+                        disk.site.image().metaGroupId(),
+                        schedule,
+                        known,
+                        keepDeletedMs(before, schedule),
+                        Long.MAX_VALUE));
+    }
+
+    /** A return from the trash, a recovery or a policy that opts out keeps the backups for ever. */
+    @Override
+    public void changed(Site site) {
+        ageDeleted();
+        List<Deleted> own = deletedAt(site);
+        deleted.removeAll(own);
+        for (Deleted old : own) {
+            Optional<Volume> volume =
+                    site.image()
+                            .volumes()
+                            .find(old.disk.id)
+                            .filter(found -> found.state() != Volume.State.DELETING);
+            long keepMs = Math.max(old.keepMs, keepDeletedMs(site.backups(), old.schedule));
+            if (volume.filter(Volume::exists).isEmpty()
+                    && old.metaGroup.equals(site.image().metaGroupId())
+                    && keepMs < Long.MAX_VALUE) {
+                deleted.add(
+                        old.with(
+                                keepMs,
+                                volume.isPresent()
+                                        ? Long.MAX_VALUE
+                                        : Math.min(old.goneAtMs, Scheduler.wallTimeMs())));
+            }
+        }
+    }
+
+    private List<Deleted> deletedAt(Site site) {
+        return deleted.stream().filter(each -> each.disk.site.equals(site)).toList();
+    }
+
+    @Override
+    public Runnable saved(Site site) {
+        List<Deleted> then = deletedAt(site);
+        return () -> {
+            ageDeleted();
+            deleted.removeAll(deletedAt(site));
+            deleted.addAll(then);
+        };
     }
 
     private long dateMs(Promise promise, List<BackupRule> rules) {
@@ -98,6 +223,11 @@ final class Promises implements Site.Watcher {
 
     @Override
     public void applied(MetaCommand command, Backups before, Backups after) {
+        for (Schedule old : before.schedules().values()) {
+            before.chainsOf(old).stream()
+                    .filter(chain -> after.scheduleOf(chain.id()).isEmpty())
+                    .forEach(chain -> noteDeletion(before, old, chain));
+        }
         if (!(command instanceof BackupCommand logged)
                 || logged.change() instanceof BackupChange.Reported) {
             return;
@@ -130,6 +260,16 @@ final class Promises implements Site.Watcher {
                         }
                     }
                 }
+                long owedMs = keepDeletedMs(before, old);
+                if (!next.policies().equals(old.policies())
+                        && !CommandParts.of(command, BackupChange.ApplyPolicies.class).isEmpty()
+                        && Math.min(owedMs, keepDeletedMs(after, next)) < Long.MAX_VALUE) {
+                    of(chain)
+                            .forEach(
+                                    each ->
+                                            each.keepDeletedMs =
+                                                    Math.max(each.keepDeletedMs, owedMs));
+                }
                 if (!next.rules().equals(old.rules())) {
                     for (Promise each : of(chain)) {
                         each.replaced.add(new Replaced(dateMs(each, old.rules()), graceEndMs));
@@ -151,6 +291,11 @@ final class Promises implements Site.Watcher {
     /** Whoever reverts a cluster gives up its later changes of rules. */
     @Override
     public void reverted(Backups before) {
-        before.chains().keySet().forEach(id -> of(id).forEach(each -> each.replaced.clear()));
+        for (UUID chain : before.chains().keySet()) {
+            for (Promise each : of(chain)) {
+                each.replaced.clear();
+                each.keepDeletedMs = 0;
+            }
+        }
     }
 }

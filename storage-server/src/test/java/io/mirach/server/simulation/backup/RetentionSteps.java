@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Operators change rules and undo that, tenants change tags, and clocks go wrong. */
 final class RetentionSteps {
@@ -41,6 +42,9 @@ final class RetentionSteps {
     private final World world;
     private final Volumes volumes;
 
+    /** What the policies that are set from now on say about deleted volumes. */
+    Supplier<Optional<Long>> keepDeletedMs = Optional::empty;
+
     RetentionSteps(Stage stage, Volumes volumes) {
         this.stage = stage;
         this.world = stage.world;
@@ -51,14 +55,20 @@ final class RetentionSteps {
         return new BackupRule(everyMs, keepMs, false);
     }
 
-    private static BackupPolicy policy(String tier, List<BackupRule> rules) {
+    private BackupPolicy policy(String tier, List<BackupRule> rules) {
+        return policy(tier, rules, keepDeletedMs.get());
+    }
+
+    private static BackupPolicy policy(
+            String tier, List<BackupRule> rules, Optional<Long> keepDeletedMs) {
         return new BackupPolicy(
                 tier,
                 Optional.empty(),
                 Optional.of(TAG + "=" + tier),
                 Optional.empty(),
                 Stage.STORE,
-                rules);
+                rules,
+                keepDeletedMs);
     }
 
     void addPolicies(Site site) {
@@ -117,7 +127,7 @@ final class RetentionSteps {
                 .getOrDefault(TAG, "tin");
     }
 
-    private void retag(Disk disk, String tier) {
+    void retag(Disk disk, String tier) {
         var change = new VolumeLabels.Change(Optional.empty(), Map.of(TAG, tier), List.of());
         stage.tries(
                 "retag",
@@ -133,7 +143,7 @@ final class RetentionSteps {
                 : Optional.of(world.oneOf(List.of(0L, 20_000L, 20_000L, HOUR, 7 * DAY)));
     }
 
-    private void removePolicy(Site site) {
+    void removePolicy(Site site) {
         String tier = world.oneOf(TIERS);
         stage.tries("remove policy", site + "/" + tier, () -> site.chains().removePolicy(tier));
     }
@@ -190,10 +200,15 @@ final class RetentionSteps {
         if (words.contains("--off")) {
             volumes.unschedule(disk);
         } else if (words.get(2).equals("policy")) {
+            Optional<Long> keepMs =
+                    Optional.of(words.indexOf("--keep-deleted"))
+                            .filter(at -> at > 0)
+                            .map(at -> millis(words.get(at + 1)));
             disk.site
                     .chains()
                     .setPolicy(
-                            new BackupPolicyRequest(policy(words.get(4), rules), Optional.empty()));
+                            new BackupPolicyRequest(
+                                    policy(words.get(4), rules, keepMs), Optional.empty()));
         } else {
             List<String> names = words.subList(3, words.indexOf("--to"));
             disk.site
@@ -208,7 +223,18 @@ final class RetentionSteps {
     }
 
     private void withWrongClocks(Disk disk) {
-        Site site = disk.site;
+        withWrongClocks(
+                disk.site,
+                () -> {
+                    for (int i = world.random().nextInt(1, 3); i > 0; i--) {
+                        change(disk);
+                    }
+                    backUp(disk);
+                },
+                () -> backUp(disk));
+    }
+
+    void withWrongClocks(Site site, Runnable meanwhile, Runnable afterwards) {
         List<WorkerHost> hosts = stage.hostsOf(site);
         long aheadMs = world.oneOf(List.of(12 * MINUTE, 45 * DAY, 45 * DAY, -45 * DAY));
         WrongClocks clocks = new WrongClocks(Scheduler::now);
@@ -233,28 +259,29 @@ final class RetentionSteps {
         // Then a backup begins by the wrong time, and is published by the right one.
         boolean stalls = world.chance(0.4);
         hosts.forEach(host -> host.reachesStore = !stalls);
-        for (int i = world.random().nextInt(1, 3); i > 0; i--) {
-            change(disk);
-        }
-        backUp(disk);
+        meanwhile.run();
         world.trace("the clocks agree");
         clocks.hear(0, 0, 0);
         hosts.forEach(host -> host.reachesStore = true);
-        backUp(disk);
+        afterwards.run();
         hosts.forEach(host -> host.clockAheadMs = 0);
     }
 
-    /** Without workers, time costs nothing to simulate. */
     private void backUpAfter(Disk disk, long ms) {
-        world.trace("no worker runs for " + ms / 1000 + " s");
-        stage.hostsOf(disk.site).forEach(WorkerHost::stop);
-        world.pause(ms * World.MS);
-        stage.hostsOf(disk.site).forEach(WorkerHost::start);
+        skip(disk.site, ms);
         backUp(disk);
     }
 
+    /** Without workers, time costs nothing to simulate. */
+    void skip(Site site, long ms) {
+        world.trace("no worker runs for " + ms / 1000 + " s");
+        stage.hostsOf(site).forEach(WorkerHost::stop);
+        world.pause(ms * World.MS);
+        stage.hostsOf(site).forEach(WorkerHost::start);
+    }
+
     /** Unlike {@link Volumes#backUp}, it does not go by the backup's date. */
-    private void backUp(Disk disk) {
+    void backUp(Disk disk) {
         volumes.write(disk);
         stage.chainOf(disk)
                 .ifPresent(

@@ -54,7 +54,11 @@ import java.util.function.Predicate;
 /** One cluster: a real meta leader, and placement groups that keep their bytes in memory. */
 final class Site {
     /** All that a cluster has on its disks. */
-    record Saved(MetaState state, Map<VolumeId, Content> heads, Map<Long, Content> snapshots) {}
+    record Saved(
+            MetaState state,
+            Map<VolumeId, Content> heads,
+            Map<Long, Content> snapshots,
+            List<Runnable> ofWatchers) {}
 
     /** What the replica lacks from which a placement group is recovered. */
     enum Loss {
@@ -74,6 +78,14 @@ final class Site {
         void applied(MetaCommand command, Backups before, Backups after);
 
         void reverted(Backups before);
+
+        /** After each command. */
+        default void changed(Site site) {}
+
+        /** Returns what to do when the site is reverted to this moment. */
+        default Runnable saved(Site site) {
+            return () -> {};
+        }
     }
 
     final List<Watcher> watchers = new ArrayList<>();
@@ -122,6 +134,7 @@ final class Site {
             MetaCommand last = log.logged.get(log.logged.size() - 1);
             watchers.forEach(watcher -> watcher.applied(last, before, backups()));
         }
+        watchers.forEach(watcher -> watcher.changed(this));
     }
 
     /** Starts the nodes again, with that time. Its workers must be stopped. */
@@ -131,13 +144,18 @@ final class Site {
     }
 
     Saved save() {
-        return new Saved(log.state(), Map.copyOf(heads), Map.copyOf(snapshots));
+        return new Saved(
+                log.state(),
+                Map.copyOf(heads),
+                Map.copyOf(snapshots),
+                watchers.stream().map(watcher -> watcher.saved(this)).toList());
     }
 
     /** Its workers must be stopped, as for {@link #recover}. */
     void revertTo(Saved saved) {
         beforeLastWrite.clear();
         watchers.forEach(watcher -> watcher.reverted(backups()));
+        saved.ofWatchers().forEach(Runnable::run);
         heads.clear();
         heads.putAll(saved.heads());
         snapshots.clear();

@@ -56,15 +56,7 @@ final class Volumes {
                 "create",
                 site + "/" + name,
                 () -> {
-                    site.log(
-                            TestRecords.createVolume(
-                                    name,
-                                    MIB,
-                                    Volume.DEFAULT_EXTENT_BYTES,
-                                    MetaFixtures.slots(),
-                                    Scheduler.wallTimeMs(),
-                                    false));
-                    Disk disk = ledger.opened(site, site.idOf(name), Optional.empty());
+                    Disk disk = create(site, name);
                     write(disk);
                     if (world.chance(0.25)) {
                         tag(disk, true);
@@ -74,6 +66,19 @@ final class Volumes {
                 });
     }
 
+    Disk create(Site site, String name) {
+        site.log(
+                TestRecords.createVolume(
+                        name,
+                        MIB,
+                        Volume.DEFAULT_EXTENT_BYTES,
+                        MetaFixtures.slots(),
+                        Scheduler.wallTimeMs(),
+                        false));
+        return ledger.opened(site, site.idOf(name), Optional.empty());
+    }
+
+    /** At one site in three, as its random id says, it expires the backups of deleted volumes. */
     void addPolicy(Site site) {
         BackupPolicy policy =
                 new BackupPolicy(
@@ -82,7 +87,9 @@ final class Volumes {
                         Optional.of(TAG),
                         Optional.empty(),
                         Stage.STORE,
-                        List.of(Ledger.RULE));
+                        List.of(Ledger.RULE),
+                        Optional.of(20_000L)
+                                .filter(any -> site.image().clusterId().hashCode() % 3 == 0));
         site.chains().setPolicy(new BackupPolicyRequest(policy, Optional.empty()));
     }
 
