@@ -22,10 +22,12 @@ import io.mirach.cli.Wording;
 import io.mirach.model.Volume;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupPolicy;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +52,7 @@ import picocli.CommandLine.Parameters;
             "  mirach backup restore paris/vm1",
             "  mirach backup restore paris/db-data --at 2h db-look",
             "  mirach backup restore --all --from paris",
+            "  mirach backup restore --all --from paris --skip-deleted --tag namespace=shop",
             "  mirach backup restore vm1 --from /mnt/backups --keys DIR --file vm1.raw"
         })
 final class BackupRestoreCommand extends ChangeCommand {
@@ -100,6 +103,19 @@ final class BackupRestoreCommand extends ChangeCommand {
             description = "Restore all volumes under their own names. Safe to retry.")
     boolean all;
 
+    @Option(
+            names = "--skip-deleted",
+            description =
+                    "With --all: leave out the volumes that the store records as deleted. With --at, only those deleted by then.")
+    boolean skipDeleted;
+
+    @Option(
+            names = "--tag",
+            paramLabel = "KEY[=VALUE]",
+            description =
+                    "With --all: only volumes whose newest backup has this tag. If repeated, all must match.")
+    List<String> tags = new ArrayList<>();
+
     @Option(names = "--no-wait", description = "Do not wait; see 'mirach backup restores'.")
     boolean noWait;
 
@@ -132,7 +148,12 @@ final class BackupRestoreCommand extends ChangeCommand {
                     from.isPresent() && source.isEmpty() && number.isEmpty() && file.isEmpty(),
                     "--all takes a store, and no volume, --number or --file",
                     "mirach backup restore --all --from STORE");
+            Arguments.checked(() -> tags.stream().map(BackupPolicy::checkTag).toList());
         } else {
+            Arguments.require(
+                    !skipDeleted && tags.isEmpty(),
+                    "--skip-deleted and --tag are for --all",
+                    "mirach backup restore --all --from STORE");
             Arguments.require(
                     source.isPresent() && source().store().isPresent(),
                     "name a store and a volume",
@@ -221,7 +242,7 @@ final class BackupRestoreCommand extends ChangeCommand {
     }
 
     private RestorePlan plan(AdminClient admin) {
-        plan = plan.or(() -> Optional.of(new RestorePlan(admin, store(), atMs)));
+        plan = plan.or(() -> Optional.of(new RestorePlan(admin, store(), atMs, skipDeleted, tags)));
         return plan.orElseThrow();
     }
 
@@ -242,6 +263,8 @@ final class BackupRestoreCommand extends ChangeCommand {
     }
 
     private void warn(RestorePlan planned) {
+        planned.deleted.forEach(
+                volume -> progress().tell(volume + ": skipped, since it was deleted"));
         planned.choices.values().forEach(this::warn);
         planned.warnings.forEach(warning -> progress().tell("warning: " + warning));
     }

@@ -17,9 +17,11 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -40,13 +42,26 @@ final class RestorePlan {
 
     final List<String> warnings = new ArrayList<>();
 
+    /** The volumes that are left out only because they were deleted. */
+    final List<String> deleted = new ArrayList<>();
+
+    private final boolean skipDeleted;
+    private final List<String> tags;
+    private final Set<UUID> leftOut = new HashSet<>();
     private final BackupClient client;
     private final String store;
     private final Optional<Long> atMs;
     private final long untilMs;
     private final Map<UUID, StoredChainView> chains = new LinkedHashMap<>();
 
-    RestorePlan(AdminClient admin, String store, Optional<Long> atMs) {
+    RestorePlan(
+            AdminClient admin,
+            String store,
+            Optional<Long> atMs,
+            boolean skipDeleted,
+            List<String> tags) {
+        this.skipDeleted = skipDeleted;
+        this.tags = tags;
         this.client = new BackupClient(admin);
         this.store = store;
         this.atMs = atMs;
@@ -58,11 +73,78 @@ final class RestorePlan {
                 (name, own) ->
                         attempt(
                                 name,
-                                () -> plan(name, own, Optional.ofNullable(restores.get(name)))));
+                                () -> select(name, own, Optional.ofNullable(restores.get(name)))));
         alignSets();
+        choices.forEach(
+                (name, choice) -> {
+                    if (choice.together().stream()
+                            .map(BackupId::chain)
+                            .anyMatch(leftOut::contains)) {
+                        warnings.add(name + " is restored without a part of its consistency group");
+                    }
+                });
         if (choices.isEmpty() && failures.isEmpty()) {
-            throw BackupListCommand.noneIn(store);
+            throw leftOut.isEmpty()
+                    ? BackupListCommand.noneIn(store)
+                    : new MirachException(
+                                    ErrorCode.NO_SUCH_BACKUP,
+                                    "--tag or --skip-deleted leaves out every volume in " + store)
+                            .withRemedy("mirach backup ls --from " + store);
         }
+    }
+
+    /** The chain that the name stands for decides, so a namesake never takes its place. */
+    private void select(String name, List<StoredChainView> own, Optional<RestoreView> restore) {
+        List<StoredChainView> meant = own;
+        if (own.stream().anyMatch(this::isWanted)) {
+            plan(name, own, restore);
+            UUID chosen = Objects.requireNonNull(choices.get(name)).backup().chain();
+            meant = Stream.ofNullable(chains.get(chosen)).toList();
+            if (meant.stream().allMatch(this::isWanted)) {
+                return;
+            }
+            choices.remove(name);
+            earlier.remove(name);
+            // The chosen one may be a copy that another site has made for a test.
+            if (own.stream().filter(this::isWanted).anyMatch(RestorePlan::continues)) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "its latest chain "
+                                        + chosen
+                                        + " is left out, but another chain of that name has not ended")
+                        .withRemedy(
+                                "restore it by a chain's id; see 'mirach backup ls --from "
+                                        + store
+                                        + "'");
+            }
+        }
+        own.forEach(chain -> leftOut.add(chain.id()));
+        if (meant.stream().anyMatch(this::hasTags)) {
+            deleted.add(name);
+        }
+    }
+
+    private static boolean continues(StoredChainView chain) {
+        return chain.record().filter(record -> record.status().end().isEmpty()).isPresent();
+    }
+
+    /** Where the listing leaves a doubt, the restore is tried. */
+    private boolean isWanted(StoredChainView chain) {
+        return chain.problem().isPresent()
+                || chain.newest().isEmpty()
+                || (hasTags(chain) && !(skipDeleted && wasDeleted(chain)));
+    }
+
+    private boolean hasTags(StoredChainView chain) {
+        return tags.stream().allMatch(chain.newest().orElseThrow().volume().labels()::has);
+    }
+
+    /** A record is never older than the deletion that it tells of. */
+    private boolean wasDeleted(StoredChainView chain) {
+        return !continues(chain)
+                && chain.record()
+                        .filter(record -> !record.status().named() && record.atMs() <= untilMs)
+                        .isPresent();
     }
 
     /** One volume that fails does not hold up the others. */

@@ -17,10 +17,13 @@ import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.SavedVolume;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -159,6 +162,119 @@ class RestoreCommandTest extends CliOnFakeServer {
         assertThat(ordered())
                 .map(request -> request.contains("\"number\":1"))
                 .containsExactly(true, true, false);
+    }
+
+    /** A chain whose record is of the time 10000. */
+    private static StoredChainView recorded(
+            String chain, String volume, String tier, boolean exists) {
+        Backup plain = backup(chain, 1);
+        var saved =
+                new SavedVolume(
+                        volume,
+                        1 << 20,
+                        new VolumeLabels("default", Map.of("tier", tier)),
+                        IoLimits.NONE,
+                        false);
+        Backup newest =
+                new Backup(plain.id(), plain.terms(), 1, saved, List.of(), plain.rules(), 0, false);
+        var lineage =
+                new ChainRecord.Lineage(
+                        chain(chain), chain("site"), 0, List.of(), Optional.empty());
+        var status =
+                new ChainRecord.Status(
+                        volume,
+                        exists,
+                        Optional.of(1L).filter(end -> !exists),
+                        Optional.empty(),
+                        List.of());
+        return new StoredChainView(
+                chain(chain),
+                1,
+                Optional.of(newest),
+                Optional.empty(),
+                Optional.of(new ChainRecord(10_000, lineage, status, 1, List.of(), List.of())));
+    }
+
+    /** Each name stands for its last chain. */
+    private CliRun restoreSome(String options, String query, StoredChainView... chains) {
+        Map<String, ChoiceView> choices = new HashMap<>();
+        for (StoredChainView chain : chains) {
+            choices.put(
+                    chain.volumeName().orElseThrow(), ChoiceView.of(chain.newest().orElseThrow()));
+        }
+        choices.forEach((name, choice) -> server.on(CHOICE + name + query, choice));
+        server.on(CHAINS, List.of(chains))
+                .on("GET /v1/volumes", List.of())
+                .on("GET /v1/restores", List.of())
+                .on(RESTORE, done("a", "a"));
+        return run(("backup restore --all --from paris --no-wait " + options).split(" ", -1));
+    }
+
+    private void requireOrdered(String chain) {
+        assertThat(ordered()).singleElement().asString().contains(chain(chain).toString());
+    }
+
+    @Test
+    void deletedVolumesAreSkippedButNotTheirNamesakes() {
+        CliRun run =
+                restoreSome(
+                        "--skip-deleted",
+                        "",
+                        recorded("a1", "a", "gold", false),
+                        recorded("a2", "a", "gold", true),
+                        recorded("b", "b", "gold", false));
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.err())
+                .contains("b: skipped, since it was deleted")
+                .doesNotContain("a: skipped");
+        requireOrdered("a2");
+    }
+
+    @Test
+    void aDeletedCopyDoesNotHideItsOriginal() {
+        CliRun run =
+                restoreSome(
+                        "--skip-deleted",
+                        "",
+                        recorded("original", "a", "gold", true),
+                        recorded("copy", "a", "gold", false));
+
+        assertThat(run.err()).contains("has not ended", "not restored: a");
+        assertThat(ordered()).isEmpty();
+    }
+
+    @Test
+    void aVolumeThatWasDeletedAfterTheTimeIsRestored() {
+        restoreSome(
+                "--skip-deleted --at 1970-01-01T00:00:05",
+                "?until=5000",
+                recorded("b", "b", "gold", false));
+        requireOrdered("b");
+    }
+
+    @Test
+    void aChainWithoutARecordDoesNotCountAsDeleted() {
+        restoreSome("--skip-deleted", "", stored(backup("a", 1)));
+        requireOrdered("a");
+    }
+
+    @Test
+    void aTagSelectsByTheChainThatANameStandsFor() {
+        restoreSome(
+                "--tag tier=gold",
+                "",
+                recorded("a1", "a", "gold", false),
+                recorded("a2", "a", "tin", true),
+                recorded("b", "b", "gold", false));
+        requireOrdered("b");
+    }
+
+    @Test
+    void aSelectionOfNothingFails() {
+        assertThat(restoreSome("--tag tier=glod", "", recorded("a", "a", "gold", true)).err())
+                .contains("leaves out every volume");
+        assertThat(run("backup", "restore", "paris/a", "--skip-deleted").exitCode()).isEqualTo(2);
     }
 
     @Test

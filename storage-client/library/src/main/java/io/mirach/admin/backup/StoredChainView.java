@@ -9,9 +9,10 @@ import java.util.UUID;
 /**
  * A chain as a worker finds it in a store, whichever cluster wrote it.
  *
- * @param newest the newest backup that can be read
+ * @param newest the newest backup that can be read, with its volume's tags
  * @param problem why the chain, its record or its newest backup cannot be read
- * @param record empty for a chain that was written below level 5
+ * @param record empty for a chain that was written below level 5. Its status is not {@code named}
+ *     once the volume is deleted
  */
 public record StoredChainView(
         UUID id,
