@@ -399,9 +399,9 @@ public final class DiskCommands {
         }
 
         /** Another disk that has been added at the same path must stay mounted. */
-        private boolean hasSuccessor(DiskView removed, AdminClient client) {
+        static boolean hasSuccessor(DiskView removed, AdminClient client) {
             return new DiskClient(client)
-                    .of(node).stream()
+                    .of(removed.node()).stream()
                             .filter(other -> other.id().isPresent())
                             .filter(other -> !other.id().equals(removed.id()))
                             .anyMatch(other -> other.path().equals(removed.path()));

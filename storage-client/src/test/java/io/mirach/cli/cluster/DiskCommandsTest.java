@@ -2,6 +2,7 @@ package io.mirach.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.admin.AdminClient;
 import io.mirach.admin.DiskView;
 import io.mirach.admin.UsableSpace;
 import io.mirach.cli.CliOnFakeServer;
@@ -68,6 +69,17 @@ class DiskCommandsTest extends CliOnFakeServer {
         assertThat(run("disk", "remove", "node-3", "/disks/4/").err()).contains("fits 2 disks");
         assertThat(run("disk", "remove", "node-3", "/disks/5").err()).contains("NO_SUCH_DISK");
         assertThat(run("disk", "remove", "node-3", ID.toString(), "--dry-run").exitCode()).isZero();
+    }
+
+    @Test
+    void aRemovedDiskLeavesFstabOnlyIfNoOtherHasItsPath() {
+        DiskView removed = disk(ID, DiskView.State.FAILED, false, 0);
+        DiskView successor = disk(new UUID(1, 2), DiskView.State.SERVING, false, 0);
+        AdminClient client = new AdminClient(List.of(server.endpoint()));
+        server.on("GET " + DISKS, List.of(removed)).on("GET " + DISKS, List.of(removed, successor));
+
+        assertThat(DiskCommands.Remove.hasSuccessor(removed, client)).isFalse();
+        assertThat(DiskCommands.Remove.hasSuccessor(removed, client)).isTrue();
     }
 
     @Test
