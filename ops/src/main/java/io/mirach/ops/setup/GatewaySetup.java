@@ -54,6 +54,11 @@ final class GatewaySetup {
         }
         service.requireInstalled();
         GatewayConfig config = kept ? keep(file) : generate(file);
+        if (lostCluster(config).isPresent()) {
+            // A running gateway would go on with the nodes' old keys.
+            service.stop();
+            config = withNewEndpoints(file);
+        }
         machine.makePrivate(machine.host().file("/var/lib/mirach"));
         GatewayJoin.Joined joined = redeem(config);
         if (joined.newKey()) {
@@ -74,6 +79,23 @@ final class GatewaySetup {
                                     : Optional.of("the gateway to register"));
         }
         return result(config, joined);
+    }
+
+    /** Its trust, if that names none of the token's nodes: after a rekey, or of another cluster. */
+    private Optional<Trust> lostCluster(GatewayConfig config) {
+        return Keyring.open(config.stateDir())
+                .trust()
+                .filter(known -> !Tokens.isFrom(known, token));
+    }
+
+    private GatewayConfig withNewEndpoints(ManagedConfig file)
+            throws IOException, InterruptedException {
+        if (file.state() == ManagedConfig.State.GENERATED) {
+            ObjectNode settings = file.settings();
+            Tokens.check(token).endpoints().forEach(settings.putArray("endpoints")::add);
+            service.write(file.file(), ManagedConfig.text(settings));
+        }
+        return GatewayConfigFile.read(file.file());
     }
 
     private static String result(GatewayConfig config, GatewayJoin.Joined joined) {
@@ -129,9 +151,12 @@ final class GatewaySetup {
 
     private void check(GatewayConfig config) {
         Optional<Trust> other =
-                Keyring.open(config.stateDir())
-                        .trust()
-                        .filter(known -> !Tokens.isFrom(known, token));
+                lostCluster(config)
+                        .filter(
+                                known ->
+                                        !Tokens.check(token)
+                                                .clusterId()
+                                                .equals(Optional.of(known.clusterId())));
         if (other.isPresent()) {
             throw new MirachException(
                             ErrorCode.WRONG_CLUSTER,

@@ -106,7 +106,6 @@ final class JoinCommand implements Callable<Integer> {
         RunningNode node = new NodeSetup(machine, options).start(Optional.of(token));
         machine.tell("joining the cluster");
         FoundingView view = node.join(token);
-        node.adviseCopy();
         return result(node.config().name(), view);
     }
 

@@ -15,7 +15,7 @@ final class NodeOptions {
                     "A blank block device, an empty directory, or a disk with this node's data. Repeat it for each disk.")
     List<Path> disks = List.of();
 
-    @Option(names = "--yes", description = "Format devices without asking.")
+    @Option(names = "--yes", description = "Format devices, or rekey, without asking.")
     boolean yes;
 
     @Option(

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.access.KnownNode;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Trust;
 import io.mirach.ops.disk.DiskOwner;
 import io.mirach.ops.disk.DiskPreparation;
@@ -37,8 +38,17 @@ final class NodeSetup {
     private final Machine machine;
     private final NodeOptions options;
     private final Service service;
+    private final boolean rekey;
 
     NodeSetup(Machine machine, NodeOptions options) {
+        this(machine, options, /* rekey= */ false);
+    }
+
+    /**
+     * @param rekey whether it takes a node's disks without a token, and no others
+     */
+    NodeSetup(Machine machine, NodeOptions options, boolean rekey) {
+        this.rekey = rekey;
         this.machine = machine;
         this.options = options;
         this.service = new Service(machine, "node");
@@ -63,6 +73,10 @@ final class NodeSetup {
             machine.tell("using " + file + " as it is");
         }
         prepare(plan.config(), plan.disks(), contacts);
+        if (rekey) {
+            // The node's zone and rack can be read only now that its disks are mounted.
+            plan = plan(contacts, Optional.empty());
+        }
         release(plan.dropped());
         if (plan.text().isPresent()) {
             service.write(file, plan.text().get());
@@ -114,7 +128,7 @@ final class NodeSetup {
                                 () ->
                                         earlier.filter(old -> inUse)
                                                 .map(old -> old.nativeAddress().host()));
-        ObjectNode settings = inUse ? file.settings() : likeReplaced(invited);
+        ObjectNode settings = inUse ? file.settings() : likeReplaced(invited, name, dataDirs);
         settings.setAll(
                 settings(
                         name, dataDirs, host.isPresent() ? host.get() : OwnAddress.find(contacts)));
@@ -197,6 +211,16 @@ final class NodeSetup {
             }
             return owners;
         }
+        if (rekey) {
+            if (disks.owners().size() < options.disks.size()) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "--rekey takes only disks that hold a node's data")
+                        .withRemedy(
+                                "leave out the others, and add them later with 'mirach disk add'");
+            }
+            return owners;
+        }
         for (DiskOwner disk : disks.owners()) {
             if (!keyring.trust().map(Trust::clusterId).equals(Optional.of(disk.clusterId()))) {
                 throw new MirachException(
@@ -206,7 +230,7 @@ final class NodeSetup {
                         .withRemedy(
                                 "to bring that node back, run 'mirach node invite "
                                         + disk.node()
-                                        + " --replace' on another node, and give its token to 'mirach join'. If you are sure that nobody needs the data, add --wipe for a device, or empty a directory");
+                                        + " --replace' on another node, and give its token to 'mirach join'. If most nodes have lost their keys, use 'mirach setup --rekey'. If you are sure that nobody needs the data, add --wipe for a device, or empty a directory");
             }
         }
         return owners;
@@ -258,13 +282,21 @@ final class NodeSetup {
     }
 
     /** A reinstalled node stays in its failure domains, unless options say otherwise. */
-    private static ObjectNode likeReplaced(Optional<Invited> invited) {
+    private static ObjectNode likeReplaced(
+            Optional<Invited> invited, String name, List<Path> dataDirs) {
         ObjectNode settings = ManagedConfig.newSettings().putNull("name");
         Optional<KnownNode> old = invited.flatMap(Invited::member);
+        Optional<StorageNode> kept =
+                dataDirs.stream()
+                        .flatMap(dir -> DiskOwner.keptMap(dir).stream())
+                        .findFirst()
+                        .map(image -> image.nodes().get(name));
         old.map(KnownNode::zone)
+                .or(() -> kept.map(StorageNode::zone))
                 .filter(zone -> !zone.isEmpty())
                 .ifPresent(zone -> settings.put("zone", zone));
         old.map(KnownNode::rack)
+                .or(() -> kept.map(StorageNode::rack))
                 .filter(rack -> !rack.isEmpty())
                 .ifPresent(rack -> settings.put("rack", rack));
         return settings;

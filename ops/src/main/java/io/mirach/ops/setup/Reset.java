@@ -90,7 +90,7 @@ final class Reset {
         if (force) {
             machine.confirmById(
                     warning
-                            + " Nothing is checked: guests may stop, and a cluster that loses the keys of most of its nodes is lost for good.",
+                            + " Nothing is checked: guests may stop, and a cluster that loses the keys of most of its nodes needs a rekey.",
                     clusterId().map(UUID::toString).orElse("reset"));
         } else {
             requireUnneeded();

@@ -8,6 +8,8 @@ import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.FoundRequest;
 import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.admin.access.RekeyRequest;
+import io.mirach.admin.access.RekeyView;
 import io.mirach.model.NodeDuty;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -46,12 +48,12 @@ record RunningNode(Service service, NodeConfig config) {
                 });
     }
 
-    void adviseCopy() {
-        service.machine()
-                .tell(
-                        "Keep a copy of "
-                                + stateDir()
-                                + " from each node. Without most nodes' keys, the cluster cannot be recovered.");
+    RekeyView rekey(RekeyRequest request) throws IOException, InterruptedException {
+        RekeyView view = new AccessClient(admin()).rekey(request);
+        if (view.codes().isEmpty() && view.quorum()) {
+            service.await(this::missing);
+        }
+        return view;
     }
 
     FoundingView found(FoundRequest request) throws IOException, InterruptedException {
@@ -109,6 +111,9 @@ record RunningNode(Service service, NodeConfig config) {
     }
 
     private Optional<String> missing() {
+        if (Keyring.open(stateDir()).hasTemporaryTrust()) {
+            return Optional.of("a quorum to accept the new keys");
+        }
         StatusView status = admin().status();
         if (status.nodes().stream()
                 .noneMatch(

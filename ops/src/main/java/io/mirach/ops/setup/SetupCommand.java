@@ -2,10 +2,14 @@ package io.mirach.ops.setup;
 
 import io.mirach.admin.access.FoundRequest;
 import io.mirach.admin.access.FoundingView;
+import io.mirach.admin.access.RekeyRequest;
+import io.mirach.admin.access.RekeyView;
+import io.mirach.cli.access.RekeyCommand;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -26,7 +30,8 @@ import picocli.CommandLine.Spec;
             "",
             "Examples:",
             "  mirach setup --disk /dev/nvme1n1",
-            "  mirach setup --disk /dev/sdb --disk /dev/sdc --address 10.0.0.1 --yes"
+            "  mirach setup --disk /dev/sdb --disk /dev/sdc --address 10.0.0.1 --yes",
+            "  mirach setup --rekey --disk /dev/nvme1n1    # all systems were reinstalled"
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class SetupCommand implements Callable<Integer> {
@@ -49,8 +54,27 @@ final class SetupCommand implements Callable<Integer> {
                     "A fixed number for the default pool. By default the number grows with the disks.")
     int placementGroups;
 
+    @Option(
+            names = "--rekey",
+            description =
+                    "Bring back the cluster that is on the disks, after most nodes have lost their keys. Nothing is formatted.")
+    boolean rekey;
+
+    @Option(
+            names = "--without",
+            paramLabel = "NODE",
+            description = "With --rekey: do not wait for this node, and revoke its key.")
+    List<String> without = List.of();
+
     @Override
     public Integer call() throws InterruptedException {
+        if (rekey ? options.wipe : !without.isEmpty()) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    rekey
+                            ? "--rekey keeps all data, so it takes no --wipe"
+                            : "--without needs --rekey");
+        }
         FoundRequest request;
         try {
             request = new FoundRequest(nodes, placementGroups);
@@ -59,7 +83,23 @@ final class SetupCommand implements Callable<Integer> {
                     ErrorCode.INVALID_ARGUMENT, String.valueOf(e.getMessage()), e);
         }
         Machine machine = Machine.of(spec);
-        return machine.change(() -> found(machine, request));
+        return machine.change(rekey ? () -> rekey(machine) : () -> found(machine, request));
+    }
+
+    private void rekey(Machine machine) throws IOException, InterruptedException {
+        if (options.yes) {
+            machine.tell(RekeyCommand.warning(without));
+        } else {
+            machine.confirm(RekeyCommand.warning(without), RekeyCommand.WORD);
+        }
+        RekeyView view =
+                new NodeSetup(machine, options, /* rekey= */ true)
+                        .start(Optional.empty())
+                        .rekey(new RekeyRequest(without));
+        if (!view.codes().isEmpty()) {
+            machine.tell("Add each node's disks to its command, with --disk.");
+        }
+        RekeyCommand.print(view, "mirach join", spec.commandLine().getOut(), machine::tell);
     }
 
     private void found(Machine machine, FoundRequest request)
@@ -73,7 +113,6 @@ final class SetupCommand implements Callable<Integer> {
                             "for new join tokens, run 'mirach setup' on that cluster's first node");
         }
         FoundingView view = node.found(request);
-        node.adviseCopy();
         PrintWriter out = spec.commandLine().getOut();
         if (view.missingNodes() == 0) {
             out.println(

@@ -155,12 +155,25 @@ final class WorkerSetup {
         }
     }
 
+    /** False after a rekey. */
+    private boolean knowsNodes() {
+        List<String> known =
+                Keyring.open(config.stateDir()).trust().stream()
+                        .flatMap(trust -> trust.grants().keySet().stream())
+                        .map(Trust::idOf)
+                        .toList();
+        return new AccessClient(admin)
+                .all().stream()
+                        .anyMatch(each -> each.role() == Role.NODE && known.contains(each.id()));
+    }
+
     /** Returns once the worker asks the cluster for jobs. */
     void start() throws IOException, InterruptedException {
-        if (!authorized || Keyring.open(config.stateDir()).trust().isEmpty()) {
+        if (!authorized || !knowsNodes()) {
             service.stop();
             service.machine().makePrivate(service.machine().host().file("/var/lib/mirach"));
-            // The token replaces only this worker's own key, whose join was interrupted.
+            // The token replaces only this worker's own key, whose join was interrupted or
+            // outdated.
             GrantRequest grant =
                     new GrantRequest(
                             Role.GATEWAY,

@@ -116,7 +116,7 @@ record Joining(
         }
         shared.put(key, REQUESTED);
         if (List.of(shared.get(MEMBERS).orElse("").split(" ")).contains(self.name())) {
-            return "this node's disks or state directory are empty. Mount them; or, if they are lost, run 'mirach access revoke node %s' in another storage pod"
+            return "this node's disks or state directory are empty. Mount them; or, if they are lost, run 'mirach access revoke node %s' in another storage pod. If most nodes have lost their state directories, run 'mirach cluster rekey'"
                     .formatted(self.name());
         }
         return "waiting for a join token"

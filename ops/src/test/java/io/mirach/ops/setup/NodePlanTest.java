@@ -8,6 +8,7 @@ import io.mirach.admin.access.KnownNode;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.MirachException;
 import io.mirach.tls.Keyring;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +56,8 @@ class NodePlanTest {
                                                 "east",
                                                 "",
                                                 List.of(FIRST, SECOND),
-                                                List.of(needed))))));
+                                                List.of(needed),
+                                                false)))));
     }
 
     private static Optional<Invited> token(UUID... needed) {
@@ -88,6 +90,28 @@ class NodePlanTest {
                     .hasMessageContainingAll(
                             "node n2 of cluster " + CLUSTER, "no key or unused token");
         }
+    }
+
+    @Test
+    void aRekeyTakesANodesDisksAndFormatsNone() throws Exception {
+        NodeSetup rekey = new NodeSetup(host.machine(), options, /* rekey= */ true);
+        assertThat(rekey.plan(List.of(), Optional.empty()).config().name()).isEqualTo("n2");
+
+        options.disks = List.of(intact, root.resolve("blank"));
+        assertThatThrownBy(() -> rekey.plan(List.of(), Optional.empty()))
+                .hasMessageContaining("only disks that hold a node's data");
+    }
+
+    @Test
+    void aDiskThatARekeyDoesNotKnowMayBeTheNewerOne() {
+        var stale = new KnownNode("n2", Optional.empty(), "", "", List.of(SECOND), List.of(), true);
+        var view =
+                new JoinCheckView(
+                        Grant.ofNode("n2"), List.of(), Optional.of(CLUSTER), Optional.of(stale));
+        assertThatThrownBy(() -> setup.plan(CONTACTS, Optional.of(new Invited(view))))
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> assertThat(e.remedy()).startsWith("erase nothing"));
     }
 
     @Test

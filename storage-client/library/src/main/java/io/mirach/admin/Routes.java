@@ -72,6 +72,12 @@ public final class Routes {
      */
     public static final String CLUSTER_FOUND = "/v1/cluster/found";
 
+    /** POST RekeyRequest -> RekeyView. */
+    public static final String CLUSTER_REKEY = "/v1/cluster/rekey";
+
+    /** POST ResumeRequest, between nodes. */
+    public static final String NODE_RESUME = "/v1/node/resume";
+
     /** POST ForceRequest -> SecurityView. */
     public static final String CLUSTER_SECURE = "/v1/cluster/secure";
 

@@ -4,6 +4,7 @@ import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
@@ -135,7 +136,7 @@ public final class TrustFollower implements AutoCloseable {
                                     JsonBody.encode(request, ByteBufAllocator.DEFAULT),
                                     wait.plus(GRACE)));
             if (reply.isReadable()) {
-                keyring.adopt(JsonBody.decode(reply, Trust.class));
+                take(JsonBody.decode(reply, Trust.class));
             } else {
                 reply.release();
             }
@@ -146,9 +147,20 @@ public final class TrustFollower implements AutoCloseable {
         }
     }
 
+    /** A node that tells a logged trust with this node's new key has seen the rekey end. */
+    private void take(Trust told) {
+        if (!told.temporary()
+                && keyring.key()
+                        .filter(own -> told.isNode(Sha256.ofKey(own.getPublic())))
+                        .isPresent()) {
+            keyring.replaceTemporaryTrust(told);
+        }
+        keyring.adopt(told);
+    }
+
     /** False if it is due, and could not be renewed. */
     private boolean renewIfDue() throws InterruptedException {
-        Optional<Trust> trust = keyring.trust();
+        Optional<Trust> trust = keyring.trust().filter(known -> !known.temporary());
         if (trust.isEmpty() || !isDue(keyring.chain().get(0), trust.get())) {
             return true;
         }

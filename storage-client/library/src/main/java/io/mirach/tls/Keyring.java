@@ -209,15 +209,35 @@ public final class Keyring {
     /** Belongs to that cluster from now on, whatever was before. */
     public synchronized void join(Trust first, String certificate) {
         certify(certificate);
-        write(TRUST, json(first));
-        trust = Optional.of(first);
+        replaceTrust(first);
+    }
+
+    /** Takes a trust whatever its version. */
+    public synchronized void replaceTrust(Trust next) {
+        write(TRUST, json(next));
+        trust = Optional.of(next);
         tell();
     }
 
-    /** Takes a trust if it is newer. A revocation counts even if the disk does not take it. */
+    /** The same, but only in place of a temporary one. */
+    public synchronized void replaceTemporaryTrust(Trust next) {
+        if (hasTemporaryTrust()) {
+            replaceTrust(next);
+        }
+    }
+
+    public boolean hasTemporaryTrust() {
+        return trust.filter(Trust::temporary).isPresent();
+    }
+
+    /**
+     * Takes a trust if it is newer. A revocation counts even if the disk does not take it. A
+     * temporary trust stays until the log has all its keys, since the quorum rests on them.
+     */
     public synchronized void adopt(Trust next) {
         if (folder.isEmpty()
                 || next.version() <= trustVersion()
+                || trust.filter(known -> known.temporary() && !next.namesAllOf(known)).isPresent()
                 || trust.filter(known -> !known.clusterId().equals(next.clusterId())).isPresent()) {
             return;
         }

@@ -11,7 +11,8 @@ public final class AccessCommandProvider implements CommandProvider {
             subcommands = {
                 ClosingCommands.Secure.class,
                 ClosingCommands.Close.class,
-                ClosingCommands.Reopen.class
+                ClosingCommands.Reopen.class,
+                RekeyCommand.class
             })
     private static final class ClusterGroup {}
 

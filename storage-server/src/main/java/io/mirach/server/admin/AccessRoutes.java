@@ -19,7 +19,10 @@ import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.KeyRequest;
 import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.admin.access.RekeyRequest;
+import io.mirach.admin.access.RekeyView;
 import io.mirach.admin.access.RenewalView;
+import io.mirach.admin.access.ResumeRequest;
 import io.mirach.admin.access.RotateRequest;
 import io.mirach.admin.access.SecurityView;
 import io.mirach.admin.access.TokenView;
@@ -158,6 +161,17 @@ final class AccessRoutes {
                 .body(FoundRequest.class)
                 .answersHere(
                         FoundingView.class, (node, request, body) -> node.formation().found(body));
+        routes.post(Routes.CLUSTER_REKEY, Permission.AT_THE_NODE)
+                .named("rekeyCluster", "Give the nodes new keys, after most have lost theirs")
+                .details("The answer has the codes for the other nodes.")
+                .body(RekeyRequest.class)
+                .answersHere(
+                        RekeyView.class, (node, request, body) -> node.formation().rekey(body));
+        routes.betweenNodes()
+                .post(Routes.NODE_RESUME, Permission.ENTER)
+                .named("resumeNode", "Have this node serve again, with the keys of a rekey")
+                .body(ResumeRequest.class)
+                .doesHere((node, request, body) -> node.formation().resume(body));
         routes.post(Routes.NODE_JOIN, Permission.AT_THE_NODE)
                 .named("joinCluster", "Have this node join a closed cluster")
                 .body(NodeJoinRequest.class)

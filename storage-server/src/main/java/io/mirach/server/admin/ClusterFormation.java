@@ -10,6 +10,9 @@ import io.mirach.admin.access.JoinCheckView;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.admin.access.RekeyRequest;
+import io.mirach.admin.access.RekeyView;
+import io.mirach.admin.access.ResumeRequest;
 import io.mirach.protocol.MirachException;
 import java.util.Optional;
 
@@ -21,10 +24,16 @@ public interface ClusterFormation {
     /** Begins a closed cluster here, and makes the codes for its other nodes. */
     FoundingView found(FoundRequest request);
 
+    /** Begins to give the nodes of this node's cluster new keys, and makes their codes. */
+    RekeyView rekey(RekeyRequest request);
+
+    /** This node, and all others of a rekey, have joined. */
+    void resume(ResumeRequest request);
+
     /** This node joins the cluster of a code. */
     FoundingView join(NodeJoinRequest request);
 
-    /** Empty unless this node has begun a cluster that is not formed yet. */
+    /** Empty unless this node has begun a cluster or a rekey that lacks nodes. */
     Optional<JoinView> redeem(JoinRequest request);
 
     /** Empty as for {@link #redeem}. */

@@ -8,6 +8,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -282,22 +283,28 @@ public final class ClusterMember implements AutoCloseable {
     }
 
     /** Tells the replicas where their peers are, now and whenever that may have changed. */
-    private void followAddresses(NodeConfig config) {
-        Runnable reach =
-                () -> {
-                    hosted.reach(links.addresses().image());
-                    links.lookUpAhead();
-                };
-        reach.run();
+    private void followAddresses(NodeConfig config) throws IOException {
+        reach();
+        askNeighbours(config.endpoints());
+        askNeighbours(links.security().rekeyedAt());
+        links.map().onTopology(image -> reach());
+    }
+
+    private void reach() {
+        hosted.reach(links.addresses().image());
+        links.lookUpAhead();
+    }
+
+    /** See {@link Neighbours}. */
+    void askNeighbours(List<HttpEndpoint> endpoints) {
         new Neighbours(
-                        config.endpoints(),
+                        endpoints,
                         links.security().credentials(),
                         links.clusterId(),
                         links.addresses(),
                         heartbeats::isUnanswered,
-                        reach)
+                        this::reach)
                 .start(threads.count);
-        links.map().onTopology(image -> reach.run());
     }
 
     /** Creates this node's replica of the meta group, if it is to have one. Only while forming. */

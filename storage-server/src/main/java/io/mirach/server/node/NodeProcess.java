@@ -64,8 +64,10 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
         security = NodeSecurity.open(config, identity);
         if (identity.membership().isPresent() && security.awaitsJoin()) {
             LOG.error(
-                    "The state-dir is empty, so this node takes no part in its cluster. Restore the folder, or get a code by 'mirach node invite {} --replace'",
+                    "The state-dir is empty, so this node takes no part in its cluster. Restore the folder, or get a code by 'mirach node invite {} --replace'. If most nodes have lost theirs, see 'mirach cluster rekey --help'",
                     config.name());
+        } else if (security.awaitsOthers()) {
+            LOG.info("This node has a new key, and waits for the other nodes to join");
         } else if (identity.membership().isPresent()) {
             member =
                     Optional.of(
@@ -184,6 +186,8 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
                         "node {} belongs to cluster {} from now on",
                         config.name(),
                         identity.clusterId().orElseThrow());
+            } else {
+                member.get().askNeighbours(security.rekeyedAt());
             }
         } catch (IOException e) {
             throw new MirachException(

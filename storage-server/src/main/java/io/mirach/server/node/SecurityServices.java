@@ -11,6 +11,7 @@ import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.forming.NodeSecurity;
 import io.mirach.server.security.AuditFeed;
+import io.mirach.server.security.NewKeys;
 import io.mirach.server.security.TrustService;
 import io.mirach.server.security.VolumeGuard;
 import io.mirach.server.time.ClockExchange;
@@ -38,6 +39,7 @@ final class SecurityServices implements AutoCloseable {
     private final ClockExchange clocks;
     private final VolumeGuard guard;
     private final TrustFollower follower;
+    private final NewKeys newKeys;
     private final Optional<AuditFeed> feed;
 
     SecurityServices(
@@ -71,6 +73,7 @@ final class SecurityServices implements AutoCloseable {
                         () -> tellers(links.addresses().image(), config.name()),
                         (request, deadline) -> meta.call(Opcode.CERTIFY, request, deadline),
                         own.hosts());
+        this.newKeys = new NewKeys(config.name(), own.keyring(), meta, own.clock());
         this.feed =
                 config.security()
                         .auditSyslog()
@@ -103,11 +106,12 @@ final class SecurityServices implements AutoCloseable {
         follower.start();
         feed.ifPresent(AuditFeed::start);
         if (own.keyring().folder().isPresent()) {
-            thread.scheduleWithFixedDelay(this::logRefusals, 1, 1, TimeUnit.SECONDS);
+            thread.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
         }
     }
 
-    private void logRefusals() {
+    private void tick() {
+        newKeys.tick();
         own.refusals()
                 .sendDue(
                         events ->

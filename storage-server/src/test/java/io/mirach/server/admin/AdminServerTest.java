@@ -18,6 +18,9 @@ import io.mirach.admin.access.JoinCheckView;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.admin.access.RekeyRequest;
+import io.mirach.admin.access.RekeyView;
+import io.mirach.admin.access.ResumeRequest;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.DataDir;
 import io.mirach.protocol.ErrorCode;
@@ -95,6 +98,16 @@ class AdminServerTest {
     }
 
     private final class FakeFormation implements ClusterFormation {
+        @Override
+        public RekeyView rekey(RekeyRequest request) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void resume(ResumeRequest request) {
+            throw new UnsupportedOperationException();
+        }
+
         @Override
         public MirachException notInitialised() {
             return new MirachException(ErrorCode.NOT_INITIALISED, "no cluster yet")

@@ -73,6 +73,8 @@ class DryRunIT {
                     "initNode",
                     "initCluster",
                     "foundCluster",
+                    "rekeyCluster",
+                    "resumeNode",
                     "joinCluster",
                     "enterCluster",
                     "redeemCode",

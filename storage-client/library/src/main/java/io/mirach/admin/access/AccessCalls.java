@@ -11,6 +11,10 @@ public final class AccessCalls {
         return AdminCall.post(Routes.CLUSTER_FOUND, request);
     }
 
+    public static AdminCall rekey(RekeyRequest request) {
+        return AdminCall.post(Routes.CLUSTER_REKEY, request);
+    }
+
     public static AdminCall joinNode(NodeJoinRequest request) {
         return AdminCall.post(Routes.NODE_JOIN, request);
     }

@@ -34,6 +34,14 @@ public final class AccessClient {
         return calls.one(AccessCalls.found(request), FoundingView.class);
     }
 
+    public RekeyView rekey(RekeyRequest request) {
+        return calls.one(AccessCalls.rekey(request), RekeyView.class);
+    }
+
+    public void resume(ResumeRequest request) {
+        calls.call(AdminCall.repeatablePost(Routes.NODE_RESUME, request));
+    }
+
     public FoundingView joinNode(NodeJoinRequest request) {
         return calls.one(AccessCalls.joinNode(request), FoundingView.class);
     }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * @param rack empty if it has none
  * @param dataDirs the ids of its disks; empty if the cluster has no such node
  * @param needed those of them without which a group has no quorum now; none while it runs
+ * @param rekey whether the token is that of a rekey, and all this comes from one node's last map
  */
 @NullMarked
 public record KnownNode(
@@ -27,7 +28,8 @@ public record KnownNode(
         String zone,
         String rack,
         List<UUID> dataDirs,
-        List<UUID> needed) {
+        List<UUID> needed,
+        boolean rekey) {
     public KnownNode {
         dataDirs = List.copyOf(dataDirs);
         needed = List.copyOf(needed);
@@ -51,6 +53,12 @@ public record KnownNode(
         if (!kept.isEmpty() && Collections.disjoint(kept, dataDirs)) {
             throw outdated("this machine's disks");
         }
+        if (blank && rekey) {
+            throw new MirachException(ErrorCode.CONFLICT, "a blank disk cannot join a rekey")
+                    .withRemedy(
+                            "give only the disks with this node's data. If all are lost, repeat the rekey with --without "
+                                    + name);
+        }
         if (blank) {
             requireNeeded(name, needed, kept);
         }
@@ -58,6 +66,17 @@ public record KnownNode(
 
     /** For disks that the cluster has replaced or removed. */
     public MirachException outdated(String disks) {
+        if (rekey) {
+            return new MirachException(
+                            ErrorCode.CONFLICT,
+                            "the node that began the rekey does not know "
+                                    + disks
+                                    + " as part of node '"
+                                    + name
+                                    + "'")
+                    .withRemedy(
+                            "erase nothing: that node's map may be the older one. Begin the rekey on a node that ran until the end");
+        }
         return new MirachException(
                         ErrorCode.CONFLICT,
                         "the data on "

@@ -14,19 +14,35 @@ import java.util.stream.Collectors;
  * Whom a cluster trusts. Every node and gateway keeps a copy. A machine is trusted because its key
  * is named here, whoever signed its certificate and whatever the dates in it.
  *
- * @param version grows with every change
+ * @param version grows with every change; below 1 only while the nodes get new keys
  * @param closed whether callers without a credential are refused
  * @param authority the certificates of the cluster's CA, in PEM, the issuing one first
  * @param grants by the SHA-256 of a public key or of a token, in hex
  */
 public record Trust(
         long version, UUID clusterId, boolean closed, String authority, Map<String, Grant> grants) {
+    /** The version of a rekey's temporary trust while nodes are still joining. */
+    public static final long GATHERING = -1;
+
+    /** The version of that trust once it names all nodes that return. */
+    public static final long GATHERED = 0;
+
     private static final int ID_CHARS = 16;
 
     public Trust {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(authority, "authority");
         grants = ClusterImage.shared(grants);
+    }
+
+    /** Whether it is that of a rekey, and not from the meta group's log. */
+    public boolean temporary() {
+        return version <= GATHERED;
+    }
+
+    /** Whether it has all keys and tokens of the other. */
+    public boolean namesAllOf(Trust other) {
+        return grants.keySet().containsAll(other.grants.keySet());
     }
 
     /** What people call a key or token by. It is no secret. */

@@ -203,7 +203,7 @@ public final class GrantAdmin {
     private KnownNode known(String name) throws InterruptedException {
         StorageNode node = leader.readyImage().nodes().get(name);
         if (node == null) {
-            return new KnownNode(name, Optional.empty(), "", "", List.of(), List.of());
+            return new KnownNode(name, Optional.empty(), "", "", List.of(), List.of(), false);
         }
         boolean runs = awaitWhetherItRuns(name);
         return new KnownNode(
@@ -212,7 +212,8 @@ public final class GrantAdmin {
                 node.zone(),
                 node.rack(),
                 node.dataDirs().stream().map(DataDir::id).toList(),
-                runs ? List.of() : nodeAdmin.neededDisks(node));
+                runs ? List.of() : nodeAdmin.neededDisks(node),
+                false);
     }
 
     /**

@@ -82,9 +82,16 @@ public final class MapCache {
 
     /** A node as the kept map has it. Blocks. */
     static Optional<StorageNode> keptNode(NodeIdentity identity, String node) {
-        return newest(identity, TOPOLOGY)
-                .or(() -> newest(identity, WHOLE))
-                .map(image -> image.nodes().get(node));
+        return kept(identity).map(image -> image.nodes().get(node));
+    }
+
+    /** The nodes that a member knows of before it serves. Blocks. */
+    public static ClusterImage lastKnown(NodeIdentity identity) {
+        return kept(identity).orElseGet(identity::bootstrapImage);
+    }
+
+    private static Optional<ClusterImage> kept(NodeIdentity identity) {
+        return newest(identity, TOPOLOGY).or(() -> newest(identity, WHOLE));
     }
 
     private static Optional<ClusterImage> newest(NodeIdentity identity, String name) {

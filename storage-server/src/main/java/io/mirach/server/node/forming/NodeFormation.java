@@ -12,8 +12,12 @@ import io.mirach.admin.access.JoinCheckRequest;
 import io.mirach.admin.access.JoinCheckView;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.KnownNode;
 import io.mirach.admin.access.MachineJoin;
 import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.admin.access.RekeyRequest;
+import io.mirach.admin.access.RekeyView;
+import io.mirach.admin.access.ResumeRequest;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
@@ -42,6 +46,7 @@ public final class NodeFormation implements ClusterFormation {
     private final NodeSecurity security;
     private final ClusterInit init;
     private final Founding founding;
+    private final Rekeying rekeying;
     private final Runnable takePart;
 
     /**
@@ -59,6 +64,7 @@ public final class NodeFormation implements ClusterFormation {
         this.security = security;
         this.init = init;
         this.founding = new Founding(config, security, init::formClosed, Clock.systemUTC());
+        this.rekeying = new Rekeying(config, identity, security, takePart);
         this.takePart = takePart;
     }
 
@@ -88,6 +94,16 @@ public final class NodeFormation implements ClusterFormation {
     }
 
     @Override
+    public RekeyView rekey(RekeyRequest request) {
+        return rekeying.begin(request);
+    }
+
+    @Override
+    public void resume(ResumeRequest request) {
+        rekeying.resume(request);
+    }
+
+    @Override
     public FoundingView join(NodeJoinRequest request) {
         JoinCode code = JoinCode.parse(Role.NODE.kind(), request.code());
         Keyring keyring = security.keyring();
@@ -96,7 +112,9 @@ public final class NodeFormation implements ClusterFormation {
             throw new MirachException(ErrorCode.CONFLICT, "this code is from this very node")
                     .withRemedy("use it on the node that is to join");
         }
-        requireFit(code, Sha256.ofKey(key));
+        if (requireFit(code, Sha256.ofKey(key)).filter(KnownNode::rekey).isPresent()) {
+            security.renewKey(config.name());
+        }
         JoinView joined =
                 MachineJoin.redeem(
                         code,
@@ -109,16 +127,23 @@ public final class NodeFormation implements ClusterFormation {
                                         security.hosts(),
                                         identity.clusterId()));
         founding.end();
-        keyring.join(joined.trust(), joined.certificate());
-        if (identity.membership().isPresent()) {
-            takePart.run();
+        if (joined.trust().temporary()) {
+            keyring.replaceTrust(joined.trust());
+        } else {
+            keyring.join(joined.trust(), joined.certificate());
+            if (identity.membership().isPresent()) {
+                takePart.run();
+            }
         }
         return new AccessClient(new AdminClient(code.endpoints(), security.credentials()))
                 .enter(new EnterRequest(config.httpAddress().toString()));
     }
 
-    /** Before the token is used, since that revokes the key of the node that it replaces. */
-    private void requireFit(JoinCode code, String key) {
+    /**
+     * Before the token is used, since that revokes the key of the node that it replaces. Returns
+     * that node, if this one may take its place.
+     */
+    private Optional<KnownNode> requireFit(JoinCode code, String key) {
         JoinCheckView invited;
         try {
             invited = MachineJoin.check(code);
@@ -127,27 +152,28 @@ public final class NodeFormation implements ClusterFormation {
                 throw e;
             }
             // This node may have used the token before, or the cluster is too old for the check.
-            return;
+            return Optional.empty();
         }
         // Redeeming refuses the disks of another cluster.
         if (identity.clusterId().isEmpty() || identity.clusterId().equals(invited.clusterId())) {
             NodeView own = identity.view();
             List<UUID> kept = own.dataDirs().stream().flatMap(dir -> dir.id().stream()).toList();
-            invited.node()
-                    .filter(known -> known.name().equals(config.name()))
-                    .ifPresent(
-                            known -> known.requireFit(Optional.of(key), kept, !own.initialised()));
+            Optional<KnownNode> node =
+                    invited.node().filter(known -> known.name().equals(config.name()));
+            node.ifPresent(known -> known.requireFit(Optional.of(key), kept, !own.initialised()));
+            return node;
         }
+        return Optional.empty();
     }
 
     @Override
     public Optional<JoinView> redeem(JoinRequest request) {
-        return founding.redeem(request);
+        return founding.redeem(request).or(() -> rekeying.redeem(request));
     }
 
     @Override
     public Optional<JoinCheckView> check(JoinCheckRequest request) {
-        return founding.check(request);
+        return founding.check(request).or(() -> rekeying.check(request));
     }
 
     @Override
@@ -159,7 +185,7 @@ public final class NodeFormation implements ClusterFormation {
                             List.of(HttpEndpoint.parse(request.httpAddress())),
                             security.credentials()));
         }
-        return founding.enter(node, request);
+        return founding.enter(node, request).or(() -> rekeying.enter(node, request));
     }
 
     @Override
@@ -182,12 +208,22 @@ public final class NodeFormation implements ClusterFormation {
                     "all nodes have joined, but the cluster is not formed yet",
                     "try again in a moment; if the last join command has failed, run it again");
         }
+        if (security.awaitsOthers()) {
+            return notInitialised(
+                    "this node has a new key, and waits for "
+                            + rekeying.plan()
+                                    .map(Rekeying.Plan::missing)
+                                    .filter(nodes -> !nodes.isEmpty())
+                                    .map(nodes -> String.join(", ", nodes))
+                                    .orElse("the other nodes"),
+                    "run the join commands that the rekey has printed; to get new ones, repeat the rekey on the node that began it");
+        }
         if (identity.clusterId().isPresent()) {
             return notInitialised(
                     "this node has the disks of a cluster, but does not serve it yet",
                     "try again in a moment; if it has lost its state directory, run 'mirach node invite "
                             + config.name()
-                            + " --replace' on another node");
+                            + " --replace' on another node. If most nodes have lost theirs, run 'mirach cluster rekey'");
         }
         if (security.keyring().trust().isPresent()) {
             return notInitialised(

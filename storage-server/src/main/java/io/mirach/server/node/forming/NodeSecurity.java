@@ -8,6 +8,7 @@ import io.mirach.model.trust.Permission;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.PeerConnections;
@@ -19,11 +20,13 @@ import io.mirach.server.time.ClusterClock;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
+import io.mirach.tls.Pem;
 import io.mirach.tls.PrivateFiles;
 import io.mirach.tls.Visitor;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.KeyPair;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -44,6 +47,8 @@ public record NodeSecurity(
         RefusalLog refusals,
         List<String> hosts,
         ClusterClock clock) {
+    private static final String ENDPOINTS = "rekey-endpoints";
+
     /** Fails with INVALID_CONFIG or WRONG_CLUSTER. */
     public static NodeSecurity open(NodeConfig config, NodeIdentity identity) {
         Keyring keyring =
@@ -111,6 +116,34 @@ public record NodeSecurity(
     /** Whether the node has lost its state-dir, and must join again before it takes part. */
     public boolean awaitsJoin() {
         return keyring.trust().isEmpty() && authenticator.isClosed();
+    }
+
+    /** Whether it has joined a rekey, and takes no part until all others have. */
+    public boolean awaitsOthers() {
+        return keyring.trustVersion() == Trust.GATHERING;
+    }
+
+    /** A rekey takes no key that the log may name, or may have revoked. */
+    void renewKey(String node) {
+        KeyPair key = Pem.newKey();
+        keyring.replaceKey(key, Certificates.selfSigned(node, key, Scheduler.now()));
+    }
+
+    /** Where the nodes were at the last rekey; the map may still have older addresses. Blocks. */
+    public List<HttpEndpoint> rekeyedAt() throws IOException {
+        return keyring.folder().isEmpty()
+                ? List.of()
+                : PrivateFiles.read(keyring.folder().get().resolve(ENDPOINTS))
+                        .orElse("")
+                        .lines()
+                        .map(HttpEndpoint::parse)
+                        .toList();
+    }
+
+    void noteRekeyedAt(List<HttpEndpoint> endpoints) throws IOException {
+        PrivateFiles.replace(
+                keyring.folder().orElseThrow().resolve(ENDPOINTS),
+                String.join("\n", endpoints.stream().map(HttpEndpoint::toString).toList()));
     }
 
     /** For the replicas' connections. */
