@@ -1,13 +1,21 @@
 # shellcheck shell=bash
 # Debian hosts in namespaces, each with its own systemd, udev, root file system and address, and an S3 server.
-# The caller has mount and network namespaces of its own, sets $here to this folder, and works in a folder where
-# "bookworm" and "trixie" link to Debian trees.
+# The caller has mount and network namespaces of its own, sets $here to this folder, and begins with make_work.
 declare -A addresses disks machines releases
 cgroup=''
 
 fail() {
     echo "error: $*" >&2
     exit 1
+}
+
+say() {
+    printf '%4d s  %s\n' $SECONDS "$*"
+}
+
+# The hosts reach no mirror, so this includes what Mirach's packages depend on.
+debian() { # RELEASE
+    "${here:?}/../testing/debian" "$1" systemd-sysv dbus udev iproute2 adduser default-jre-headless qemu-utils e2fsprogs
 }
 
 await() { # WHAT COMMAND...
@@ -29,7 +37,7 @@ make_site() { # PACKAGES
     local units=site/etc/systemd/system rule
     mkdir -p site/{root,media/safe,etc/{udev/rules.d,ssl/certs/java}} $units{.conf.d,/systemd-udev-trigger.service.d}
     cp "$1"/mirach-*.deb site/root
-    printf '%s\n' '127.0.0.1 localhost' '10.0.0.254 s3.example.org' >site/etc/hosts
+    printf '%s\n' '127.0.0.1 localhost' '10.0.0.254 s3.example.org smtp.example.org' >site/etc/hosts
     : >site/etc/resolv.conf
     ln -s /dev/null $units/getty.target
     ln -s /dev/null $units/timers.target
@@ -43,7 +51,7 @@ make_site() { # PACKAGES
     done
 
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout s3.key -out s3.pem \
-        -subj /CN=s3.example.org -addext subjectAltName=DNS:s3.example.org 2>/dev/null
+        -subj /CN=s3.example.org -addext subjectAltName=DNS:s3.example.org,DNS:smtp.example.org 2>/dev/null
     keytool -importcert -noprompt -file s3.pem -storetype jks -storepass changeit \
         -keystore site/etc/ssl/certs/java/cacerts 2>/dev/null
 }
@@ -87,11 +95,13 @@ link set eth0 up
 route add default via 10.0.0.254
 END
     local size
-    for size in "${@:4}"; do
-        truncate -s "$size" image
-        disks[$1]+=" $(losetup --find --show image)"
-        rm image
-    done
+    for size in "${@:4}"; do add_disk "$1" "$size"; done
+}
+
+add_disk() { # HOST SIZE
+    truncate -s "$2" image
+    disks[$1]+=" $(losetup --find --show image)"
+    rm image
 }
 
 power_on() { # HOST [NUMBER-OF-DISKS-PRESENT]
@@ -120,6 +130,27 @@ has_booted() ( # HOST
     on "$1" systemctl is-active multi-user.target
 )
 
+await_boot() { # HOST...
+    local host
+    for host; do await "$host has booted" has_booted "$host"; done
+    say "booted: $*"
+}
+
+shows() { # JQ-CONDITION ARGUMENT...
+    # 'status' reports bad health by its exit code too.
+    on n1 mirach "${@:2}" -o json >shown.json || true
+    cat shown.json
+    jq -en "input | $1" shown.json
+}
+
+await_health() {
+    await "the cluster is healthy" shows '.health == "OK"' status
+}
+
+uri() { # VOLUME
+    echo "nbd+unix:///$1?socket=/run/mirach/nbd.sock"
+}
+
 is_off() { # HOST
     ! kill -0 "${machines[$1]}"
 }
@@ -144,4 +175,26 @@ remove_site() {
     xargs -r losetup --detach <<<"${disks[*]}"
     local host
     for host in "${!addresses[@]}"; do umount "$host/net"; done
+}
+
+end() {
+    local status=$? host
+    set +e
+    for host in "${!machines[@]}"; do
+        ((status == 0)) || (on "$host" journalctl --no-pager) >>"$host.log" 2>&1
+    done
+    remove_site
+    rm -rf "${!addresses[@]}" site s3
+    if ((status == 0)); then rm -rf "$work"; else echo "The logs are in $work." >&2; fi
+}
+
+# Enters a new folder. It and the site are removed at the exit.
+make_work() { # NAME BOOKWORM-TREE TRIXIE-TREE
+    work=$(mktemp -d "${TMPDIR:-/tmp}/mirach-$1.XXXXXX")
+    cd "$work" || exit
+    trap end EXIT
+    trap 'exit 130' INT TERM
+    umask 022
+    ln -s "$2" bookworm
+    ln -s "$3" trixie
 }
