@@ -2,6 +2,7 @@ package io.mirach.ops.csi;
 
 import io.mirach.cli.CommandProvider;
 import io.mirach.ops.csi.backup.ClaimBackupsCommand;
+import io.mirach.ops.csi.backup.ClaimBindCommand;
 import io.mirach.ops.csi.backup.ClaimRestoreCommand;
 import io.mirach.ops.storagepod.AgentCommand;
 import io.mirach.ops.storagepod.BackupJoinCommand;
@@ -23,7 +24,8 @@ public final class CsiCommands implements CommandProvider {
                 PreStopCommand.class,
                 BackupJoinCommand.class,
                 ClaimBackupsCommand.class,
-                ClaimRestoreCommand.class
+                ClaimRestoreCommand.class,
+                ClaimBindCommand.class
             })
     static final class Csi {}
 

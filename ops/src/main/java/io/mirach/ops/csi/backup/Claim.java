@@ -3,10 +3,17 @@ package io.mirach.ops.csi.backup;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.VolumeSettings;
+import io.mirach.admin.VolumeView;
+import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.ops.csi.rpc.Rpc;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -45,8 +52,23 @@ record Claim(String namespace, String name) {
                 .map(name -> new Claim(tags.getOrDefault("namespace", ""), name));
     }
 
-    Map<String, String> tags() {
-        return Map.of("namespace", namespace, "claim", name);
+    /** Has the volume's next backups listed under this claim. */
+    VolumeView tag(AdminClient admin, String volume) {
+        var tags =
+                new VolumeLabels.Change(
+                        Optional.empty(), Map.of("namespace", namespace, "claim", name), List.of());
+        return admin.changeVolume(
+                volume,
+                new VolumeSettings(Optional.empty(), Optional.of(tags), VolumeOptions.Change.NONE));
+    }
+
+    /** Prints the objects for kubectl. */
+    void print(VolumeView volume, Use use, PrintWriter out) {
+        boundTo(volume.name(), volume.sizeBytes(), use)
+                .toPrettyString()
+                .lines()
+                .forEach(out::println);
+        out.flush();
     }
 
     /** A PersistentVolume and this claim, which can bind only each other. */

@@ -1,7 +1,6 @@
 package io.mirach.ops.csi.backup;
 
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupRestoreRequest;
@@ -17,18 +16,16 @@ import io.mirach.cli.PoolName;
 import io.mirach.cli.backup.JobWatch;
 import io.mirach.model.Printable;
 import io.mirach.model.Volume;
-import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
-import io.mirach.model.VolumeOptions;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -85,20 +82,7 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
             description = "Which volume's backup, if the claim has had several.")
     Optional<String> volume = Optional.empty();
 
-    @Option(names = "--block", description = "The claim is a raw block device.")
-    boolean block;
-
-    @Option(
-            names = "--access-mode",
-            paramLabel = "MODE",
-            description = "One of ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
-    Claim.AccessMode mode = Claim.AccessMode.ReadWriteOnce;
-
-    @Option(
-            names = "--storage-class",
-            paramLabel = "CLASS",
-            description = "The claim's class. Default: ${DEFAULT-VALUE}.")
-    String storageClass = "mirach";
+    @Mixin ClaimOptions options;
 
     @Option(
             names = "--project",
@@ -130,11 +114,7 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
                             "not the name of a project: '" + project.orElseThrow() + "'")
                     .withRemedy("mirach project ls");
         }
-        if (mode == Claim.AccessMode.ReadWriteMany && !block) {
-            throw new MirachException(
-                            ErrorCode.INVALID_ARGUMENT, "several nodes would destroy a file system")
-                    .withRemedy("add --block, or choose another --access-mode");
-        }
+        Claim.Use use = options.use();
         Optional<Long> atMs = at.map(text -> Moment.of(() -> spec).pastMs("--at", text));
         CliContext context = MirachCommand.contextOf(spec);
         AdminClient admin = new ClusterChoice(context, endpoint).client().forOneTask();
@@ -153,19 +133,9 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
         RestoreView restore =
                 earlier(admin, name).orElseGet(() -> backups.restore(request(backup, name)));
         // Before the volume opens, or a policy would back it up as the old claim.
-        var tags = new VolumeLabels.Change(Optional.empty(), claim.tags(), List.of());
-        VolumeView restored =
-                admin.changeVolume(
-                        name,
-                        new VolumeSettings(
-                                Optional.empty(), Optional.of(tags), VolumeOptions.Change.NONE));
+        VolumeView restored = claim.tag(admin, name);
         new JobWatch(spec, backups).restore(restore);
-        PrintWriter out = spec.commandLine().getOut();
-        claim.boundTo(name, restored.sizeBytes(), new Claim.Use(storageClass, block, mode))
-                .toPrettyString()
-                .lines()
-                .forEach(out::println);
-        out.flush();
+        claim.print(restored, use, spec.commandLine().getOut());
         return ExitCode.OK.number();
     }
 
