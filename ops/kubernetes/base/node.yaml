@@ -46,9 +46,11 @@ spec:
             requests:
               cpu: 10m
               memory: 192Mi
-          readinessProbe:
+          # The socket lasts as long as the process, so a readiness probe would only cost each node CPU.
+          startupProbe:
             exec: {command: [test, -S, /var/lib/kubelet/plugins/csi.mirach.io/csi.sock]}
             timeoutSeconds: 10
+            failureThreshold: 360
           securityContext:
             privileged: true
           volumeMounts:

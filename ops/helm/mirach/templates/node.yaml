@@ -42,9 +42,11 @@ spec:
                 fieldRef: {fieldPath: spec.nodeName}
             {{- include "mirach.java" (list . .Values.node) }}
           resources: {{- toYaml .Values.node.resources | nindent 12 }}
-          readinessProbe:
+          # The socket lasts as long as the process, so a readiness probe would only cost each node CPU.
+          startupProbe:
             exec: {command: [test, -S, {{ .Values.node.kubeletDir }}/plugins/csi.mirach.io/csi.sock]}
             timeoutSeconds: 10
+            failureThreshold: 360
           securityContext:
             privileged: true
           volumeMounts:
