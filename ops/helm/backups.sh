@@ -9,34 +9,40 @@ create_backup_secrets() {
   kubectl create secret generic mirach-backup-credentials --from-file=s3=s3.credentials
 }
 
+# has_backup CLAIM
 has_backup() {
-  mirach csi backups "$namespace/saved" --from local -o json | jq -e 'length == 1 and .[0].backups > 0'
+  mirach csi backups "$namespace/$1" --from paris -o json | jq -e 'length == 1 and .[0].backups > 0'
+}
+
+add_store_and_key() {
+  local file=$key_name.key
+  await mirach backup-store add paris /backups
+  mirach key create --project kubernetes --existing "$key_name"
+  in_node 1 sh -ec "cat >/tmp/$file; mirach key check $key_name --keys /tmp; rm /tmp/$file" <"$file"
 }
 
 # A claim with the sample's data is backed up, and deleted.
 back_up_claim() {
-  local volume file=$key_name.key
+  local volume
   mirach volume set sample --project kubernetes
-  await mirach backup-store add local /backups
-  mirach key create --project kubernetes --existing "$key_name"
-  in_node 1 sh -ec "cat >/tmp/$file; mirach key check $key_name --keys /tmp; rm /tmp/$file" <"$file"
-  mirach backup policy set gold --tag backup=gold --to local --every 1h --keep 7d
+  add_store_and_key
+  mirach backup policy set gold --tag backup=gold --to paris --every 1h --keep 7d
   volume=$(call CreateVolume "\"name\": \"saved\", \"volumeCapabilities\": [$(capability_of raw)],
     \"volumeContentSource\": {\"volume\": {\"id\": \"sample\"}}, \"parameters\": {\"backup\": \"gold\",
     \"csi.storage.k8s.io/pvc/name\": \"saved\", \"csi.storage.k8s.io/pvc/namespace\": \"$namespace\"}" |
     jq -r .volume.volumeId)
-  await has_backup
+  await has_backup saved
   call DeleteVolume "\"volumeId\": \"$volume\""
 }
 
 # The worker's pod has been replaced since the backup.
 restore_claim() {
-  local volume restore=(mirach csi restore "$namespace/saved" "$namespace/restored" --from local --block)
-  await has_backup
+  local volume restore=(mirach csi restore "$namespace/saved" "$namespace/restored" --from paris --block)
+  await has_backup saved
   "${restore[@]}" >restored.json
   kubectl create -f restored.json
   await expect Bound field pvc/restored .status.phase
-  volume=$(volume_of "$(field pvc/restored .spec.volumeName)")
+  volume=$(volume_of restored)
   in_node 0 mirach volume export "$volume" - | cmp - sample.raw
   "${restore[@]}" | cmp - restored.json
   reach_controller

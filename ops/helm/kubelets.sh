@@ -8,10 +8,7 @@ first_uid=2000000
 
 start_nodes() {
   local host n=0
-  install -D "$cache/$guest_tree/usr/bin/busybox" busybox/bin/busybox
-  chroot busybox /bin/busybox --install -s /bin
-  # The pause image, which also replaces the sidecars.
-  write_image busybox.tar check '{"Entrypoint":["/bin/sh","-c","trap exit TERM; sleep 1d & wait"]}' busybox
+  make_busybox
   for host in a b c d; do
     make_root $host $n
     start_node $host $n
@@ -30,7 +27,7 @@ make_root() {
   cp kubeconfig "$from"/{kubelet.yaml,containerd.toml} "$root/etc"
   cp "$here/node-init" "$tools/bin/kubelet" busybox.tar "$root/opt"
   cp "$image" "$root/opt/mirach.tar"
-  sed "s|100.0/24|100.$((64 * $2))/26|" "$from/pods.conflist" >"$root/etc/cni/net.d/pods.conflist"
+  sed "s|203.0.113.0/24|198.51.100.$((64 * $2))/26|" "$from/pods.conflist" >"$root/etc/cni/net.d/pods.conflist"
   chown -hR $first_uid:$first_uid "$root"
   mount --bind "$root" "/run/$1"
   mount --bind -r "$cache/$guest_tree/usr" "/run/$1/usr"

@@ -8,7 +8,7 @@ patience=400
 start_kubernetes() {
   local light='javaOptions: "-XX:TieredStopAtLevel=1", resources: null'
   mount -t tmpfs none /run
-  printf '%s\n' 'link set lo up' "address add "{"$outside","$guest"}" dev lo" | ip -batch -
+  printf '%s\n' 'link set lo up' "address add $outside dev lo" | ip -batch -
   echo 1 >/proc/sys/net/ipv4/ip_forward
   start_control_plane
   chmod 600 kubeconfig

@@ -33,7 +33,7 @@ link set lo up
 tuntap add tap0 mode tap
 address add $outside/24 dev tap0
 link set tap0 up
-route add 198.51.100.0/24 via $guest
+route add 203.0.113.0/24 via $guest
 EOF
 }
 

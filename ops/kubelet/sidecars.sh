@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # check sets the variables
-# What provisioner, attacher and resizer would do. Each function takes a claim, whose PersistentVolume has the same name.
+# What provisioner, attacher and resizer would do. Each function takes a claim. A new PersistentVolume gets its name.
 
 # field OBJECT PATH
 field() {
@@ -13,7 +13,7 @@ call() {
     code=0
     grpcurl -plaintext -connect-timeout 300 -max-time 600 -import-path "$here/../kubelet" \
       -import-path "$here/../src/main/proto" -proto controller.proto \
-      -d "{$2}" "$guest:9000" "csi.v1.Controller/$1" || code=$?
+      -d "{$2}" "$controller:9000" "csi.v1.Controller/$1" || code=$?
     # The sidecars repeat every call that fails. Here only UNAVAILABLE is expected, and NOT_FOUND while a gateway joins.
     case $((code - 64)) in 14 | 5) ;; *) break ;; esac
   done
@@ -21,7 +21,7 @@ call() {
 }
 
 volume_of() {
-  field "pv/$1" .spec.csi.volumeHandle
+  kubectl get pv -o "jsonpath={.items[?(@.spec.claimRef.name=='$1')].spec.csi.volumeHandle}"
 }
 
 capability_of() {
@@ -44,7 +44,9 @@ attachment_of() {
 
 provision() {
   local answer
-  answer=$(call CreateVolume "\"name\": \"$1\", $(range_of "$1"), \"volumeCapabilities\": [$(capability_of "$1")]")
+  answer=$(call CreateVolume "\"name\": \"$1\", $(range_of "$1"), \"volumeCapabilities\": [$(capability_of "$1")],
+    \"parameters\": {\"csi.storage.k8s.io/pvc/name\": \"$1\",
+      \"csi.storage.k8s.io/pvc/namespace\": \"$(field "pvc/$1" .metadata.namespace)\"}")
   kubectl get "pvc/$1" -o json | jq --argjson answer "$answer" '{
     apiVersion, kind: "PersistentVolume", metadata: (.metadata | {name}),
     spec: ((.spec | {accessModes, storageClassName, volumeMode}) + {

@@ -37,21 +37,24 @@ EOF
   await in_guest 'cd /var/lib/kubelet/pods/*/volumes/*/socket; test -S csi.sock; ln -sf "$PWD/csi.sock" /run'
 }
 
-claim_volumes() {
-  local claim
-  for claim in files:Filesystem raw:Block; do
-    kubectl create -f - <<EOF
+# claim_volume NAME MODE
+claim_volume() {
+  kubectl create -f - <<EOF
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: {name: ${claim%:*}}
+metadata: {name: $1}
 spec:
   storageClassName: mirach
-  volumeMode: ${claim#*:}
+  volumeMode: $2
   accessModes: [ReadWriteOnce]
   resources: {requests: {storage: 64Mi}}
 EOF
-    provision "${claim%:*}"
-  done
+  provision "$1"
+}
+
+claim_volumes() {
+  claim_volume files Filesystem
+  claim_volume raw Block
   expect 2 count_volumes
 }
 
@@ -89,12 +92,18 @@ in_pod() {
 }
 
 # The node must let go before it is fenced. So the next pod can read only what the cluster has.
-end_pod() {
-  kubectl delete --timeout=15m "pod/$1"
+release() {
+  local claim
   await expect '' field node/worker .status.volumesInUse
   expect nvme0 in_guest 'ls /sys/class/nvme; /usr/sbin/losetup; ! grep kubernetes.io.csi /proc/mounts'
-  detach files
-  detach raw
+  for claim; do
+    detach "$claim"
+  done
+}
+
+end_pod() {
+  kubectl delete --timeout=15m "pod/$1"
+  release files raw
 }
 
 first_pod_writes() {
