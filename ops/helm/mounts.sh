@@ -135,7 +135,7 @@ upgrade_chart() {
 back_up_while_writing() {
   add_store_and_key
   backed_up=$(writes_of first)
-  mirach backup policy set claims --project kubernetes --to paris --every 1h --keep 7d
+  mirach backup policy set claims --project kubernetes --to paris --every 1h --keep 7d --keep-deleted 30d
   await has_backup data
   # The same cluster plays the secondary.
   standby=dr-$(volume_of data)
