@@ -105,6 +105,10 @@ class RekeyIT {
         restartWith(1, intact);
         assertThat(join(1, code.text())).isEqualTo(2);
         assertThat(join(3, view.codes().get("node-4"))).isEqualTo(1);
+        assertThat(Keyring.open(cluster.stateDir(3)).trust().orElseThrow().grants().values())
+                .as("who may resume it")
+                .extracting(Grant::name)
+                .containsExactlyInAnyOrder("node-1", "node-4");
         assertThatThrownBy(() -> join(1, view.codes().get("node-3")))
                 .hasMessageContaining("for node 'node-3'");
 

@@ -75,12 +75,18 @@ final class Rekeying {
         }
 
         Trust trust() {
-            return new Trust(
-                    Trust.GATHERING,
-                    security.trust().clusterId(),
-                    true,
-                    "",
-                    security.trust().grants());
+            return gathering(security.trust().grants());
+        }
+
+        /** For a node that joins. Others may yet be left out, and must not be able to resume it. */
+        Trust trustBetween(String first, String joiner) {
+            Map<String, Grant> both = new HashMap<>(security.trust().grants());
+            both.values().removeIf(grant -> !List.of(first, joiner).contains(grant.name()));
+            return gathering(both);
+        }
+
+        private Trust gathering(Map<String, Grant> grants) {
+            return new Trust(Trust.GATHERING, security.trust().clusterId(), true, "", grants);
         }
     }
 
@@ -270,7 +276,10 @@ final class Rekeying {
                                             before.entered());
                             keep(next);
                             return new JoinView(
-                                    Grant.ofNode(request.name()), next.trust(), "", List.of());
+                                    Grant.ofNode(request.name()),
+                                    next.trustBetween(config.name(), request.name()),
+                                    "",
+                                    List.of());
                         });
     }
 
