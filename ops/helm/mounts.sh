@@ -169,7 +169,7 @@ in_copy_of() {
 
 bind_promoted_standby() {
   mirach standby promote "$standby"
-  by_manual 'csi bind' "s|VOLUME|$standby $namespace/promoted|"
+  by_manual 'csi bind' "s|VOLUME|$standby $namespace/promoted --force|"
   await expect Bound field pvc/promoted .status.phase
   expect "$namespace/promoted" jq -r '.items[1].metadata | .namespace + "/" + .name' <(mirach csi bind "$standby")
   start_writer promoted promoted "$backed_up"

@@ -46,6 +46,9 @@ public final class ClaimBindCommand implements Callable<Integer> {
 
     @Mixin ClaimOptions options;
 
+    @Option(names = "--force", description = "Even if the volume's tags name another claim.")
+    boolean force;
+
     @Option(
             names = "--endpoint",
             paramLabel = "NODES",
@@ -67,21 +70,30 @@ public final class ClaimBindCommand implements Callable<Integer> {
                 new ClusterChoice(MirachCommand.contextOf(spec), endpoint).client().forOneTask();
         VolumeView volume = admin.volume(name);
         requireFree(admin, volume);
-        Claim claim =
-                named.or(() -> Claim.of(volume.labels().tags()))
-                        .orElseThrow(
-                                () ->
-                                        new MirachException(
-                                                        ErrorCode.INVALID_ARGUMENT,
-                                                        "the tags of volume "
-                                                                + name
-                                                                + " name no claim")
-                                                .withRemedy(
-                                                        "mirach csi bind "
-                                                                + name
-                                                                + " NAMESPACE/CLAIM"));
+        Claim claim = choose(name, named, Claim.of(volume.labels().tags()), force);
         claim.print(claim.tag(admin, name), use, spec.commandLine().getOut());
         return ExitCode.OK.number();
+    }
+
+    /** Mirach cannot see PersistentVolumes, so the tags are its only sign that a claim is bound. */
+    static Claim choose(
+            String volume, Optional<Claim> named, Optional<Claim> tagged, boolean force) {
+        if (named.isPresent() && tagged.isPresent() && !named.equals(tagged) && !force) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "the tags of volume %s name the claim %s/%s"
+                                    .formatted(
+                                            volume, tagged.get().namespace(), tagged.get().name()))
+                    .withRemedy("if no PersistentVolume names this volume, add --force");
+        }
+        return named.or(() -> tagged)
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.INVALID_ARGUMENT,
+                                                "the tags of volume " + volume + " name no claim")
+                                        .withRemedy(
+                                                "mirach csi bind " + volume + " NAMESPACE/CLAIM"));
     }
 
     private void requireFree(AdminClient admin, VolumeView volume) {
