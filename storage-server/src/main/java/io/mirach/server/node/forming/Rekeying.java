@@ -26,6 +26,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.node.ConnectBack;
 import io.mirach.server.metadata.trust.Invitation;
 import io.mirach.server.metadata.trust.Security;
@@ -41,7 +42,6 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -94,7 +94,6 @@ final class Rekeying {
     private final NodeIdentity identity;
     private final NodeSecurity own;
     private final Runnable takePart;
-    private final Clock clock = Clock.systemUTC();
     // Written under the lock.
     private volatile Optional<Plan> kept = Optional.empty();
 
@@ -154,7 +153,7 @@ final class Rekeying {
             security =
                     security.invite(
                             Sha256.ofText(secret),
-                            new Invitation(Grant.ofNode(node), clock.millis(), true, ""));
+                            new Invitation(Grant.ofNode(node), Scheduler.wallTimeMs(), true, ""));
             codes.put(
                     node,
                     new JoinCode(
@@ -230,7 +229,7 @@ final class Rekeying {
                         map.clusterId(),
                         true,
                         Certificates.newAuthority(
-                                map.clusterId(), Optional.empty(), clock.instant()),
+                                map.clusterId(), Optional.empty(), Scheduler.now()),
                         Map.of(key(), Grant.ofNode(config.name()))),
                 Map.of(),
                 Map.of());
@@ -252,7 +251,8 @@ final class Rekeying {
         return plan().map(
                         plan -> {
                             Grant grant =
-                                    plan.security().promised(request.secret(), clock.millis());
+                                    plan.security()
+                                            .promised(request.secret(), Scheduler.wallTimeMs());
                             return new JoinCheckView(
                                     grant,
                                     List.of(config.httpAddress().toString()),
@@ -266,11 +266,11 @@ final class Rekeying {
         return plan().map(
                         before -> {
                             Redemption redemption = new Redemption(request);
-                            redemption.caller(before.security(), "", clock.millis());
+                            redemption.caller(before.security(), "", Scheduler.wallTimeMs());
                             Plan next =
                                     new Plan(
                                             redemption
-                                                    .command(clock.millis())
+                                                    .command(Scheduler.wallTimeMs())
                                                     .change(before.security()),
                                             before.awaited(),
                                             before.entered());
