@@ -4,16 +4,13 @@ import static io.mirach.ops.clients.TestCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.mirach.admin.PgView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -22,7 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node that finds a flipped bit in one of its logs gets the replica anew from the others. */
 abstract class LostReplicaCases {
     private static final Duration SOON = Duration.ofMinutes(2);
-    private static final int VOLUME_BYTES = 16 << 20;
+    // Enough to close a segment, and less than a log keeps even on a small disk.
+    private static final int VOLUME_BYTES = 12 << 20;
 
     @TempDir Path work;
 
@@ -33,8 +31,8 @@ abstract class LostReplicaCases {
         RealClient.require("nbdcopy");
         System.out.println("LostReplicaCases seed " + seed);
         TestCluster cluster = SharedCluster.get();
-        // One extent, so that one log gets enough to close a segment.
-        cluster.createVolume("v", VOLUME_BYTES, VOLUME_BYTES);
+        // One extent, so that one log gets all writes.
+        cluster.createVolume("v", VOLUME_BYTES, 16 << 20);
         write(cluster, 1);
         Path segment = awaitClosedSegment(cluster);
         cluster.expectErrors("here is lost: entry 0, .* is damaged");
@@ -87,7 +85,7 @@ abstract class LostReplicaCases {
 
     private static List<Path> keptAside(TestCluster cluster) throws IOException {
         try (Stream<Path> files = Files.list(cluster.node(3).dataDir().resolve("raft"))) {
-            return files.filter(file -> file.getFileName().toString().matches("(lost|replaced)-.*"))
+            return files.filter(file -> isNamed(file, "(lost|replaced)-.*"))
                     .toList();
         }
     }
@@ -118,24 +116,35 @@ abstract class LostReplicaCases {
     }
 
     /** Node 3 may lag behind the majority, and the open end of its log may be torn or blank. */
-    private static Path awaitClosedSegment(TestCluster cluster) throws IOException {
-        // Only one group has had writes.
-        UUID group =
+    private static Path awaitClosedSegment(TestCluster cluster) {
+        Path logs = cluster.node(3).dataDir().resolve("raft");
+        // By the files: the indexes in 'pg ls' are from reports, which may predate the writes.
+        List<Path> candidates =
                 cluster.admin().placementGroups().stream()
                         .filter(each -> each.id() > 0)
-                        .max(Comparator.comparing(PgView::appliedIndex))
-                        .orElseThrow()
-                        .raftGroupId();
-        Path log = cluster.node(3).dataDir().resolve("raft/" + group + "/current");
-        await().atMost(SOON).until(() -> firstClosedSegment(log).isPresent());
-        return firstClosedSegment(log).orElseThrow();
+                        .map(each -> logs.resolve(each.raftGroupId() + "/current"))
+                        .toList();
+        return await().atMost(SOON)
+                .until(() -> firstSegmentOfWrittenLog(candidates), Optional::isPresent)
+                .orElseThrow();
     }
 
-    private static Optional<Path> firstClosedSegment(Path log) throws IOException {
-        try (Stream<Path> files = Files.list(log)) {
-            return files.filter(file -> file.getFileName().toString().matches("log_0-[0-9]+"))
-                    .findFirst();
+    /** A change of leader also closes a segment, but only the volume's writes fill one. */
+    private static Optional<Path> firstSegmentOfWrittenLog(List<Path> logs) throws IOException {
+        for (Path log : logs) {
+            List<Path> closed;
+            try (Stream<Path> files = Files.list(log)) {
+                closed = files.filter(file -> isNamed(file, "log_[0-9]+-[0-9]+")).toList();
+            }
+            if (closed.stream().mapToLong(file -> file.toFile().length()).sum() > VOLUME_BYTES / 4) {
+                return closed.stream().filter(file -> isNamed(file, "log_0-[0-9]+")).findFirst();
+            }
         }
+        return Optional.empty();
+    }
+
+    private static boolean isNamed(Path file, String pattern) {
+        return file.getFileName().toString().matches(pattern);
     }
 
     private static void flipABit(Path segment) throws IOException {
