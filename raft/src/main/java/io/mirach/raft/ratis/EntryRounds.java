@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis;
 
+import io.mirach.raft.FastestTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -11,9 +12,9 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Lets the small entries of a data dir's groups leave together, so that they share packets, wakeups
  * and the disks' cache flushes. A round begins when the last one is applied and its writers are
- * back. That pays only if entries queue for CPU or disk, so groups wait for each other in
- * proportion to that queueing. A single busy group goes by its {@link Linger}. Thread-safe; never
- * blocks, and calls no group under its lock.
+ * back. That pays only if entries queue for CPU or disk, so a round waits for the last one in
+ * proportion to that queueing, and not for a slow network. A single busy group goes by its {@link
+ * Linger}. Thread-safe; never blocks, and calls no group under its lock.
  */
 @NullMarked
 final class EntryRounds {
@@ -56,15 +57,29 @@ final class EntryRounds {
     /** One group. */
     final class Member {
         private final Runnable turn;
+        private final FastestTime fastest = new FastestTime();
         private int commands;
         private boolean hasTurn;
-        private long bestNanos = Long.MAX_VALUE;
+        // When an entry was last done, or the first of several left.
+        private long progressNanos;
 
         private Member(Runnable turn) {
             this.turn = turn;
         }
 
-        /** The group has no entry in flight. If its commands must wait, it will get its turn. */
+        /**
+         * Whether the group need not wait for its entries in flight, since the network takes most
+         * of their time. Where they queue for CPU or disk, further ones would only add work.
+         */
+        boolean mayPipeline() {
+            synchronized (EntryRounds.this) {
+                return hasTurn
+                        || (2 * queueingNanos < Math.min(MAX_NANOS, fastest.nanos())
+                                && worker.nanoTime() - progressNanos < 2 * fastest.nanos());
+            }
+        }
+
+        /** If the group's commands must wait, it will get its turn. */
         boolean mayGo(int queued) {
             synchronized (EntryRounds.this) {
                 if (!hasTurn) {
@@ -83,8 +98,11 @@ final class EntryRounds {
         }
 
         /** The group forms an entry: in its turn, or one that is large enough to need none. */
-        void goes() {
+        void goes(boolean isFirst) {
             synchronized (EntryRounds.this) {
+                if (isFirst) {
+                    progressNanos = worker.nanoTime();
+                }
                 if (!hasTurn) {
                     waiting.remove(this);
                     waitingCommands -= commands;
@@ -95,18 +113,27 @@ final class EntryRounds {
             }
         }
 
-        /** The group's last entry in flight is done. */
-        void done(int answered, int queued, long entryNanos) {
+        /**
+         * An entry is done.
+         *
+         * @param isLast whether the group has no other in flight
+         */
+        void done(int answered, int queued, boolean isLast, long entryNanos) {
             synchronized (EntryRounds.this) {
-                bestNanos = Math.min(bestNanos, entryNanos);
+                long now = worker.nanoTime();
+                progressNanos = now;
+                fastest.age(now);
                 queueingNanos +=
-                        (Math.min(entryNanos - bestNanos, MAX_NANOS) - queueingNanos)
+                        (Math.min(fastest.add(entryNanos), MAX_NANOS) - queueingNanos)
                                 / AVERAGED_ENTRIES;
-                underWay.remove(this);
                 answeredCommands += answered;
+                if (!isLast) {
+                    return;
+                }
+                underWay.remove(this);
                 if (underWay.isEmpty()) {
-                    endedNanos = worker.nanoTime();
-                    expectedCommands = answeredCommands + waitingCommands + queued;
+                    endedNanos = now;
+                    expectedCommands = answeredCommands + waitingCommands - commands + queued;
                     answeredCommands = 0;
                     linger.begin(isShared ? 0 : expectedCommands, entryNanos, endedNanos);
                     plan(endedNanos);

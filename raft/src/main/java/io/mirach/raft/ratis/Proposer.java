@@ -20,9 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Gathers commands into entries. While an entry is in flight commands queue, and go on together in
- * a later one of the data dir's {@link EntryRounds}, or when enough has gathered for another.
- * Thread-safe; never blocks.
+ * Gathers commands into entries. They queue until the next of the data dir's {@link EntryRounds},
+ * or until enough has gathered for an entry of its own. Thread-safe; never blocks.
  *
  * @param <R> the reply type of the state machine
  */
@@ -287,7 +286,7 @@ final class Proposer<R> {
     private long take(List<Waiting<R>> taken) {
         synchronized (lock) {
             if (gate == Gate.OPEN && !queue.isEmpty() && mayGo()) {
-                round.goes();
+                round.goes(inFlight.isEmpty());
                 int bytes = EntryFormat.HEADER_BYTES;
                 long maxBytes = Math.min(limits.maxEntryBytes(), forSpace.maxEntryBytes());
                 for (Waiting<R> next = queue.peek(); next != null; next = queue.peek()) {
@@ -312,8 +311,8 @@ final class Proposer<R> {
     }
 
     /**
-     * An entry costs the same, whatever is in it: while one is in flight, the next waits until it
-     * is worth that, or until the one has been applied. Guarded by lock.
+     * An entry costs the same, whatever is in it: the next waits until it is worth that, or for its
+     * round. Guarded by lock.
      */
     private boolean mayGo() {
         if (isBraked() && brakes()) {
@@ -323,7 +322,8 @@ final class Proposer<R> {
             return queuedBytes >= limits.worthwhileBytes() || round.mayGo(queue.size());
         }
         return inFlight.size() < limits.maxEntriesInFlight()
-                && queuedBytes >= inFlight.size() * limits.worthwhileBytes();
+                && (queuedBytes >= inFlight.size() * limits.worthwhileBytes()
+                        || (round.mayPipeline() && round.mayGo(queue.size())));
     }
 
     /** See {@link io.mirach.raft.CopyControl#slowWrites}. */
@@ -431,12 +431,11 @@ final class Proposer<R> {
             synchronized (lock) {
                 inFlight.remove(batch);
                 account.add(-drawnBytes);
-                if (inFlight.isEmpty()) {
-                    round.done(
-                            batch.commands(),
-                            queue.size(),
-                            worker.nanoTime() - batch.formedNanos());
-                }
+                round.done(
+                        batch.commands(),
+                        queue.size(),
+                        inFlight.isEmpty(),
+                        worker.nanoTime() - batch.formedNanos());
                 kick = startDraining();
             }
             if (kick) {

@@ -26,6 +26,7 @@ class EntryRoundsTest {
     private final List<Integer> entries = new ArrayList<>();
     // What each entry takes of a resource that all share.
     private long sharedNanos = MS / 2;
+    private long networkNanos = MS / 4;
     private long busyUntil;
     private int stalled = -1;
     private boolean writing = true;
@@ -68,6 +69,20 @@ class EntryRoundsTest {
         CompletableFuture<Integer> second = write(1);
         time.advance(Duration.ofNanos(MS / 4));
         assertThat(second).isCompleted();
+    }
+
+    @Test
+    void nobodyWaitsForAnEntryThatIsOnANetworkWhichHasBecomeSlow() {
+        afterLoad();
+        sharedNanos = MS / 100;
+        networkNanos = 10 * MS;
+        writing = true;
+        keepUnderWay(8);
+        time.advance(Duration.ofSeconds(5));
+        entries.clear();
+        time.advance(Duration.ofSeconds(1));
+        // A hundred round trips. Writers pause for an eighth of a millisecond.
+        assertThat(entries.stream().mapToInt(size -> size).sum()).isGreaterThan(8 * 95);
     }
 
     @Test
@@ -139,7 +154,7 @@ class EntryRoundsTest {
             entries.add(batch.commands());
             busyUntil = Math.max(busyUntil, time.nowNanos()) + sharedNanos;
             time.after(
-                    busyUntil - time.nowNanos() + MS / 4,
+                    busyUntil - time.nowNanos() + networkNanos,
                     () -> batch.applied(Collections.nCopies(batch.commands(), 0)));
         }
     }

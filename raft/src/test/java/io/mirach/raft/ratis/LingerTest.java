@@ -36,6 +36,8 @@ class LingerTest {
                     Optional::empty,
                     CommandTimes.NONE);
     private long entryNanos = MS;
+    // Then a rare entry shows how fast the others could be.
+    private boolean entriesQueue;
 
     @BeforeEach
     void lead() {
@@ -104,12 +106,13 @@ class LingerTest {
     @ParameterizedTest
     @ValueSource(doubles = {0.3, 1, 3, 10})
     void independentWritersHardlyWait(double writesPerMs) {
-        assertThat(latencyOverThatWithoutWaits(writesPerMs)).isBetween(0.97, 1.03);
+        assertThat(latencyOverThatOfAnEntry(writesPerMs)).isBetween(1.0, 1.05);
     }
 
     @Test
     void waitsAgainOnceWritersComeBack() {
-        latencyOverThatWithoutWaits(1);
+        latencyOverThatOfAnEntry(1);
+        entriesQueue = true;
         keepUnderWay(8);
         time.advance(Duration.ofMillis(100));
         entries.clear();
@@ -119,23 +122,18 @@ class LingerTest {
         assertThat(entries).containsOnly(8);
     }
 
-    /** Of writes at random times. Without waits, an entry begins as soon as the one before ends. */
-    private double latencyOverThatWithoutWaits(double writesPerMs) {
+    /** Of writes at random times. */
+    private double latencyOverThatOfAnEntry(double writesPerMs) {
         List<CompletableFuture<Long>> latencies = new ArrayList<>();
-        long withoutWaits = 0;
-        long lastBegins = -entryNanos;
         for (int i = 0; i < 20_000; i++) {
             time.advance(Duration.ofNanos((long) (random.nextExponential() * MS / writesPerMs)));
             long now = time.nowNanos();
             latencies.add(write(1).thenApply(reply -> time.nowNanos() - now));
-            if (now > lastBegins) {
-                lastBegins = Math.max(now, lastBegins + entryNanos);
-            }
-            withoutWaits += lastBegins + entryNanos - now;
         }
         time.advance(Duration.ofSeconds(1));
         assertThat(latencies).allMatch(CompletableFuture::isDone);
-        return latencies.stream().mapToDouble(CompletableFuture::join).sum() / withoutWaits;
+        return latencies.stream().mapToDouble(CompletableFuture::join).average().orElseThrow()
+                / entryNanos;
     }
 
     /** A write that waits for the writer of the entry before it. */
@@ -159,6 +157,7 @@ class LingerTest {
 
     private void append(EntryBatch<Integer> batch) {
         entries.add(batch.commands());
-        time.after(entryNanos, () -> batch.applied(Collections.nCopies(batch.commands(), 0)));
+        long nanos = entriesQueue && entries.size() % 10 == 0 ? entryNanos / 2 : entryNanos;
+        time.after(nanos, () -> batch.applied(Collections.nCopies(batch.commands(), 0)));
     }
 }
