@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * their disks and their replicas take writes in the order in which they come. Each volume has a
  * share of bytes that it may have under way in a data dir. While others write that stay within
  * theirs, what a volume sends beyond it waits, in order; one write may always go, however large.
- * Where nobody is made to wait by it, nobody is held back. Thread-safe; never blocks.
+ * The share is a {@link WriteShare}. Where nobody is made to wait by it, nobody is held back.
+ * Thread-safe; never blocks.
  */
 final class FairWrites implements AutoCloseable {
     // How long after its last write a volume counts, and how long after going beyond its share it
@@ -41,6 +42,8 @@ final class FairWrites implements AutoCloseable {
         final ArrayDeque<Held> held = new ArrayDeque<>();
         long bytesUnderWay;
         long latestNanos;
+        // Between its last two writes.
+        long intervalNanos;
         // When it last went beyond its share.
         long beyondNanos;
         // A thread lets held writes go, and looks again after each.
@@ -48,6 +51,7 @@ final class FairWrites implements AutoCloseable {
 
         Flow(long now) {
             beyondNanos = now - MEMORY_NANOS;
+            latestNanos = beyondNanos;
         }
 
         boolean writesMuch(long now) {
@@ -60,6 +64,7 @@ final class FairWrites implements AutoCloseable {
     private final long shareBytes;
     private final LongSupplier nanoTime;
     // All below is guarded by this.
+    private final WriteShare share;
     private final Map<VolumeId, Flow> flows = new HashMap<>();
     // The latest two that wrote and stayed within their shares.
     private @Nullable Flow modest;
@@ -67,10 +72,11 @@ final class FairWrites implements AutoCloseable {
     private boolean closed;
 
     /**
-     * @param shareBytes what a volume may have under way while others write little
+     * @param shareBytes what a volume may at least have under way while others write little
      */
     FairWrites(long shareBytes, LongSupplier nanoTime) {
         this.shareBytes = shareBytes;
+        this.share = new WriteShare(shareBytes);
         this.nanoTime = nanoTime;
     }
 
@@ -117,6 +123,7 @@ final class FairWrites implements AutoCloseable {
             flow.bytesUnderWay += bytes;
             return AT_ONCE;
         }
+        share.heldBack();
         Held held = new Held(bytes, new CompletableFuture<>());
         flow.held.add(held);
         return held.turn();
@@ -130,6 +137,7 @@ final class FairWrites implements AutoCloseable {
     }
 
     private void note(Flow flow, long bytes, long now) {
+        flow.intervalNanos = now - flow.latestNanos;
         flow.latestNanos = now;
         if (flow.bytesUnderWay > 0 && flow.bytesUnderWay + bytes > shareBytes) {
             flow.beyondNanos = now;
@@ -142,7 +150,7 @@ final class FairWrites implements AutoCloseable {
 
     private boolean mayGo(Flow flow, long bytes, long now) {
         return flow.bytesUnderWay == 0
-                || flow.bytesUnderWay + bytes <= shareBytes
+                || flow.bytesUnderWay + bytes <= share.bytes()
                 || !isWaitedFor(flow == modest ? modestBefore : modest, now);
     }
 
@@ -152,17 +160,26 @@ final class FairWrites implements AutoCloseable {
 
     private CompletableFuture<Void> run(
             Flow flow, long bytes, Supplier<CompletableFuture<Void>> write) {
+        long beganNanos = nanoTime.getAsLong();
         CompletableFuture<Void> outcome;
         try {
             outcome = write.get();
         } catch (RuntimeException e) {
             outcome = CompletableFuture.failedFuture(e);
         }
-        return outcome.whenComplete((done, failure) -> ended(flow, bytes));
+        return outcome.whenComplete(
+                (done, failure) -> ended(flow, bytes, beganNanos, failure == null));
     }
 
-    private void ended(Flow flow, long bytes) {
+    private void ended(Flow flow, long bytes, long beganNanos, boolean succeeded) {
         synchronized (this) {
+            long now = nanoTime.getAsLong();
+            if (succeeded) {
+                long delayNanos = share.took(now - beganNanos, now);
+                if (!flow.writesMuch(now)) {
+                    share.delayed(delayNanos, flow.intervalNanos);
+                }
+            }
             flow.bytesUnderWay -= bytes;
             if (flow.releasing || flow.held.isEmpty()) {
                 return;

@@ -72,6 +72,22 @@ class FairWritesTest {
     }
 
     @Test
+    void theShareGrowsWhileTheQuietVolumeLosesNothingAndShrinksWhenItDoes() {
+        submit(QUIET, 10, "q0");
+        for (int i = 0; i < 10; i++) {
+            submit(NOISY, 40, "n" + i);
+        }
+        end("q0");
+        end("n0");
+        assertThat(started).containsExactly("q0", "n0", "n1", "n2", "n3");
+        submit(QUIET, 10, "q1");
+        nowNanos = 2 * WriteShare.MAX_DELAY_NANOS;
+        end("q1");
+        end("n1");
+        assertThat(started).endsWith("q1");
+    }
+
+    @Test
     void volumesThatAllWriteMuchDoNotHoldEachOtherBack() {
         submit(NOISY, 60, "n0");
         submit(NOISY, 60, "n1");
