@@ -185,13 +185,16 @@ public final class SectorSums {
             return false;
         }
         CRC32C check = new CRC32C();
+        // CRC32C would copy each sector of a read-only buffer into an array of its own.
+        byte[] bytes = new byte[SECTOR_BYTES];
         // Sectors that are all alike would match at other offsets too.
         int differing = 0;
         int previous = table.getInt((int) first * Integer.BYTES);
         for (int sector = (int) first; sector < end && differing < PAGE_SECTORS; sector++) {
             int from = data.position() + sector * SECTOR_BYTES - (int) offsetBytes;
             check.reset();
-            check.update(data.slice(from, SECTOR_BYTES));
+            data.get(from, bytes);
+            check.update(bytes);
             int sum = (int) check.getValue();
             if (sum != table.getInt(sector * Integer.BYTES)) {
                 return false;

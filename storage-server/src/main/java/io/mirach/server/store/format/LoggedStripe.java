@@ -2,6 +2,7 @@ package io.mirach.server.store.format;
 
 import io.mirach.model.Block;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 
@@ -29,7 +30,12 @@ public final class LoggedStripe {
     public static final int MAX_BYTES = BLOCKS * (RUN_BYTES + Integer.BYTES);
 
     private final long first;
-    private final LoggedBlock[] places = new LoggedBlock[BLOCKS];
+    // Numbers and no objects: a small write decodes and encodes a whole stripe on every replica.
+    private final long[] segments = new long[BLOCKS];
+    private final int[] offsets = new int[BLOCKS];
+    private final int[] crcs = new int[BLOCKS];
+    // A bit for each block that has a place.
+    private int placed;
 
     /**
      * None of the blocks lies in the log.
@@ -61,10 +67,9 @@ public final class LoggedStripe {
             int from = in.get();
             int count = in.get();
             long segment = in.getLong();
-            long offset = Integer.toUnsignedLong(in.getInt());
+            int offset = in.getInt();
             for (int i = 0; i < count; i++) {
-                stripe.places[from + i] =
-                        new LoggedBlock(in.getInt(), segment, offset + (long) i * Block.BYTES);
+                stripe.set(from + i, in.getInt(), segment, offset + i * Block.BYTES);
             }
         }
         return stripe;
@@ -132,44 +137,72 @@ public final class LoggedStripe {
 
     /** Empty if no block lies in the log: then there is no record either. */
     public byte[] encode() {
-        ByteBuffer out = ByteBuffer.allocate(MAX_BYTES);
-        for (int from = 0; from < BLOCKS; ) {
-            LoggedBlock place = places[from];
-            int count = 1;
-            if (place != null) {
-                while (from + count < BLOCKS && place.isFollowedBy(places[from + count], count)) {
-                    count++;
+        int runs = 0;
+        for (int i = 0; i < BLOCKS; i++) {
+            runs += has(i) && !continuesRun(i) ? 1 : 0;
+        }
+        ByteBuffer out =
+                ByteBuffer.allocate(runs * RUN_BYTES + Integer.bitCount(placed) * Integer.BYTES);
+        for (int from = 0, end; from < BLOCKS; from = end) {
+            end = from + 1;
+            if (has(from)) {
+                while (end < BLOCKS && continuesRun(end)) {
+                    end++;
                 }
-                out.put((byte) from).put((byte) count);
-                out.putLong(place.segment()).putInt((int) place.offset());
-                for (int i = 0; i < count; i++) {
-                    out.putInt(places[from + i].crc());
+                out.put((byte) from).put((byte) (end - from));
+                out.putLong(segments[from]).putInt(offsets[from]);
+                for (int i = from; i < end; i++) {
+                    out.putInt(crcs[i]);
                 }
             }
-            from += count;
         }
-        byte[] encoded = new byte[out.flip().remaining()];
-        out.get(encoded);
-        return encoded;
+        return out.array();
+    }
+
+    private boolean has(int i) {
+        return (placed >>> i & 1) != 0;
+    }
+
+    private boolean continuesRun(int i) {
+        return i > 0
+                && has(i)
+                && has(i - 1)
+                && segments[i] == segments[i - 1]
+                && offsets[i] == offsets[i - 1] + Block.BYTES;
+    }
+
+    private void set(int i, int crc, long segment, int offset) {
+        crcs[i] = crc;
+        segments[i] = segment;
+        offsets[i] = offset;
+        placed |= 1 << i;
     }
 
     /** Where a block of this stripe lies in the log; null if it does not. */
     public LoggedBlock place(long block) {
-        return places[(int) (block - first)];
+        int i = Objects.checkIndex((int) (block - first), BLOCKS);
+        return has(i)
+                ? new LoggedBlock(crcs[i], segments[i], Integer.toUnsignedLong(offsets[i]))
+                : null;
     }
 
     /**
      * @param place null if the block does not lie in the log any more
      */
     public void setPlace(long block, LoggedBlock place) {
-        places[(int) (block - first)] = place;
+        int i = Objects.checkIndex((int) (block - first), BLOCKS);
+        if (place == null) {
+            placed &= ~(1 << i);
+        } else {
+            set(i, place.crc(), place.segment(), (int) place.offset());
+        }
     }
 
     /** Visits the blocks that lie in the log, ascending. */
     public void forEach(BiConsumer<Long, LoggedBlock> visitor) {
         for (int i = 0; i < BLOCKS; i++) {
-            if (places[i] != null) {
-                visitor.accept(first + i, places[i]);
+            if (has(i)) {
+                visitor.accept(first + i, place(first + i));
             }
         }
     }
