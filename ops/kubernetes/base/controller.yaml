@@ -50,6 +50,7 @@ spec:
               valueFrom:
                 configMapKeyRef: {name: mirach, key: endpoints}
             - {name: MIRACH_CA, value: /etc/mirach/ca.pem}
+            - {name: MIRACH_PLANNED_MIB, value: "256"}
           resources:
             requests:
               cpu: 20m

@@ -48,6 +48,7 @@ spec:
             - name: ENDPOINTS
               valueFrom:
                 configMapKeyRef: {name: mirach, key: endpoints}
+            - {name: MIRACH_PLANNED_MIB, value: "512"}
           # No limits and no probes: a gateway that is throttled or killed holds up every volume of its node.
           resources:
             requests:

@@ -42,6 +42,7 @@ spec:
             - name: NODE_NAME
               valueFrom:
                 fieldRef: {fieldPath: spec.nodeName}
+            - {name: MIRACH_PLANNED_MIB, value: "192"}
           resources:
             requests:
               cpu: 10m

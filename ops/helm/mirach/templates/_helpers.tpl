@@ -26,6 +26,9 @@ imagePullSecrets:
 {{- with print ((first .).Values.storage.enabled | ternary "-Dsun.net.inetaddr.ttl=1 " "") (last .).javaOptions | trim }}
             - {name: MIRACH_JAVA_OPTS, value: {{ replace "$" "$$" . | quote }}}
 {{- end }}
+{{- with include "mirach.requestMib" (last .) }}
+            - {name: MIRACH_PLANNED_MIB, value: {{ quote . }}}
+{{- end }}
 {{- end }}
 
 {{- define "mirach.replicas" -}}
@@ -52,14 +55,21 @@ mirach-storage-{{ last . }}.mirach-storage.{{ (first .).Release.Namespace }}.svc
 {{- end }}
 {{- end }}
 
-{{/* A node sizes its read cache by the memory limit, or else by the machine. This applies its rule to the request. */}}
-{{- define "mirach.readCache" -}}
-{{- $resources := .Values.storage.resources | default dict }}
+{{/* Takes a pod's values. Its memory request in MiB; empty if it has none, or a limit that its process can see. */}}
+{{- define "mirach.requestMib" -}}
+{{- $resources := .resources | default dict }}
 {{- if and ($resources.requests).memory (not ($resources.limits).memory) }}
 {{- $request := toString $resources.requests.memory }}
 {{- $unit := regexFind "[A-Za-z]*$" $request }}
 {{- $factors := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
-{{- $mib := div (mulf (trimSuffix $unit $request) (get $factors $unit | default 0) | int64) 1048576 }}
+{{- div (mulf (trimSuffix $unit $request) (get $factors $unit | default 0) | int64) 1048576 }}
+{{- end }}
+{{- end }}
+
+{{/* A node sizes its read cache by the memory limit, or else by the machine. This applies its rule to the request. */}}
+{{- define "mirach.readCache" -}}
+{{- with include "mirach.requestMib" .Values.storage }}
+{{- $mib := int64 . }}
 limits: {read-cache: {{ lt $mib 6144 | ternary 0 (div $mib 16 | min 4096) }}MiB}
 {{- end }}
 {{- end }}

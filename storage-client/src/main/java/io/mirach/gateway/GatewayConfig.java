@@ -51,8 +51,13 @@ public record GatewayConfig(
         Optional<WorkerConfig> backups,
         boolean requireNvmeAuthentication,
         boolean authenticateNvmeDiscovery) {
+    /** Half of the cores, as far as the launcher has given memory for them. */
     public static final int DEFAULT_THREADS =
-            Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
+            Math.max(
+                    1,
+                    Math.min(
+                            Integer.getInteger("mirach.max-loops", 4),
+                            Runtime.getRuntime().availableProcessors() / 2));
 
     /** Waits. */
     public static final Duration DEFAULT_IO_TIMEOUT = Duration.ZERO;

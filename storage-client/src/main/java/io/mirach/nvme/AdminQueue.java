@@ -68,7 +68,7 @@ final class AdminQueue extends AdminCommands {
                     fail(command, Status.INVALID_FIELD);
                 } else {
                     // As many submission as completion queues, each counted from 0.
-                    succeed(command, (Controller.MAX_IO_QUEUES - 1) * 0x1_0001L);
+                    succeed(command, (controller.maxIoQueues - 1) * 0x1_0001L);
                 }
             }
             case HOST_IDENTIFIER -> hostIdentifier(command, sets);

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * makes this controller {@linkplain #standDown stand down} first.
  */
 final class Controller {
-    static final int MAX_IO_QUEUES = 4;
-
     /** What the host is told of by an answer to its Asynchronous Event Request. */
     enum Notice {
         PATH_CHANGED(1 << 11, 0x0c_03_02),
@@ -49,6 +47,7 @@ final class Controller {
     final Subsystem subsystem;
     final int id;
     final UUID hostId;
+    final int maxIoQueues;
     final ReservationLog reservationLog = new ReservationLog();
     private final QueueConnection admin;
     private final Map<Integer, IoQueue> queues = new HashMap<>();
@@ -78,6 +77,7 @@ final class Controller {
         this.id = id;
         this.hostId = hostId;
         this.admin = admin;
+        this.maxIoQueues = admin.offeredIoQueues();
     }
 
     /** Of the commands that arrive now. A preempt or the end of I/O cancels it. */
@@ -285,7 +285,7 @@ final class Controller {
         synchronized (subsystem) {
             return enabled
                     && !ioEnded
-                    && queueId <= MAX_IO_QUEUES
+                    && queueId <= maxIoQueues
                     && queue.connection().peer().isAdmittedBy(subsystem.order())
                     && queues.putIfAbsent(queueId, queue) == null;
         }

@@ -32,6 +32,7 @@ public final class NvmeServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NvmeServer.class);
     private static final long COMPLAINT_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int COMPLAINTS_AT_ONCE = 10;
+    private static final int LEAST_IO_QUEUES = 4;
 
     private final SubsystemCatalog catalog;
     private final NvmeLimits limits;
@@ -165,6 +166,16 @@ public final class NvmeServer implements AutoCloseable {
 
     Queue connecting(QueueConnection connection) {
         return new Connecting(connection, catalog, localPeers, arithmetic);
+    }
+
+    /**
+     * For a new controller: one for each loop, so that a volume can use them all. Each is a
+     * connection, so only the first controllers get many.
+     */
+    int offeredIoQueues() {
+        return connections < limits.maxConnections() / 8
+                ? Math.max(LEAST_IO_QUEUES, loops.count())
+                : LEAST_IO_QUEUES;
     }
 
     NvmeLimits limits() {

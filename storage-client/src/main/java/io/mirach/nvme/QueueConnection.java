@@ -82,6 +82,10 @@ final class QueueConnection extends ChannelInboundHandlerAdapter implements PduR
         return server.budget();
     }
 
+    int offeredIoQueues() {
+        return server.offeredIoQueues();
+    }
+
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         Future<?> checks =

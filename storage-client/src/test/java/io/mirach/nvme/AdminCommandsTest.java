@@ -53,6 +53,20 @@ class AdminCommandsTest {
     }
 
     @Test
+    void theFirstControllersGetAQueueForEachLoopAndLaterOnesFour() {
+        assertThat(offeredQueues(admin)).isEqualTo(OneSubsystem.LOOPS);
+        // An eighth of the 100 that the target takes.
+        for (int i = 0; i < 12; i++) {
+            target.open(false).initialize();
+        }
+        assertThat(offeredQueues(target.connect(false).admin())).isEqualTo(4);
+    }
+
+    private static long offeredQueues(RawHost host) {
+        return (host.call(entry(0x09, 1, 0, 0, 0x07, 0x3f_003f)).result() & 0xffff) + 1;
+    }
+
+    @Test
     void theHostIdentifierIsThatOfTheConnect() {
         assertThat(admin.call(entry(0x0a, 1, 0, 16, 0x81, 1)).data())
                 .isEqualTo(HostPdus.bytes(16).putLong(0, 7).array());

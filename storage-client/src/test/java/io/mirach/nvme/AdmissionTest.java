@@ -78,8 +78,10 @@ class AdmissionTest {
             assertThat(new int[] {old % 2, present % 2}).as("the second gateway's").containsOnly(0);
             assertThat(target.connecting(2, old, false).answer().status()).isEqualTo(0x182);
             assertThat(target.connecting(1, present, false).answer().status()).isEqualTo(0x182);
-            assertThat(target.connecting(5, present, false).answer().status()).isEqualTo(0x182);
-            assertThat(target.connecting(4, present, false).answer().status()).isZero();
+            assertThat(target.connecting(OneSubsystem.LOOPS + 1, present, false).answer().status())
+                    .isEqualTo(0x182);
+            assertThat(target.connecting(OneSubsystem.LOOPS, present, false).answer().status())
+                    .isZero();
         }
     }
 

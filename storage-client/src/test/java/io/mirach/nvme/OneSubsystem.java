@@ -31,6 +31,7 @@ import java.util.stream.Stream;
 final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemCatalog {
     static final String HOST = "nqn.2014-08.org.example:host";
     static final long SIZE_BYTES = 16 << 20;
+    static final int LOOPS = 6;
     static final int MEMORY_BYTES = 4 << 20;
     static final UUID NAMESPACE = new UUID(3, 4);
 
@@ -66,7 +67,7 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
     final Map<Long, HostSecrets> secretsByVersion = new ConcurrentHashMap<>();
     volatile Runnable onRefresh = () -> {};
     private final AtomicLong nanos = new AtomicLong();
-    private final EventLoops loops = EventLoops.start("target", 2);
+    private final EventLoops loops = EventLoops.start("target", LOOPS);
     private final NvmeServer server;
     private final List<RawHost> hosts = new ArrayList<>();
 

@@ -311,6 +311,30 @@ class LauncherTest {
     }
 
     @Test
+    void memoryLoopsAndArenasFollowCoresAsFarAsThereIsMemory() throws Exception {
+        script(
+                Path.of(environment.get("JAVA_HOME"), "bin/java"),
+                "echo \"arenas=$MALLOC_ARENA_MAX $* \"\n");
+        script(path.resolve("nproc"), "echo 32\n");
+        assertThat(startNode("data-dirs: [/a]", 131_072))
+                .contains("-Xms2048m -Xmx2048m", "arenas=8 ");
+        assertThat(run("gateway", "start").output())
+                .contains("max-loops=16 ", "-Xmx448m", "MemorySize=576m", "arenas=8 ");
+        assertThat(startNode("data-dirs: [/a]", 2048)).contains("-Xmx320m", "arenas=2 ");
+        assertThat(run("gateway", "start").output())
+                .contains("max-loops=4 ", "-Xmx256m", "MemorySize=384m");
+        environment.put("MIRACH_PLANNED_MIB", "2048");
+        assertThat(startNode("data-dirs: [/a]", 131_072)).contains("-Xmx576m", "arenas=2 ");
+        environment.put("MIRACH_PLANNED_MIB", "2Gi");
+        assertThat(run("gateway", "start").output())
+                .contains("is no number of MiB: 2Gi")
+                .doesNotContain("-Xmx");
+        environment.remove("MIRACH_PLANNED_MIB");
+        environment.put("MIRACH_JAVA_OPTS", "-XX:ActiveProcessorCount=8");
+        assertThat(startNode("data-dirs: [/a]", 131_072)).contains("-Xmx512m", "arenas=2 ");
+    }
+
+    @Test
     void javaGetsALocaleThatHasUmlauts() throws Exception {
         run("status");
         for (String unfit : List.of("C", "POSIX", "xx_YY.UTF-8")) {

@@ -76,6 +76,10 @@ public final class EventLoops implements AutoCloseable {
         return group.next();
     }
 
+    public int count() {
+        return loops.size();
+    }
+
     /** The one that the caller runs on, if any. */
     Optional<EventLoop> current() {
         for (EventLoop loop : loops) {
