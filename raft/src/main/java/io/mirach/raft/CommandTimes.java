@@ -19,12 +19,12 @@ public interface CommandTimes {
     void queued(long nanos);
 
     /**
-     * An entry of so many commands was applied; its time is that of each of them.
+     * An entry of so many commands is being answered; its time is that of each of them.
      *
      * @param logNanos from when the entry was formed until it began to be applied, without {@code
      *     syncNanos}: written here, sent, and stored by a majority
      * @param syncNanos how long of that this replica's log was being synced
-     * @param applyNanos how long the state machine took
+     * @param applyNanos how long the state machine took to apply it, or to foresee the replies
      */
     void applied(int commands, long logNanos, long syncNanos, long applyNanos);
 }

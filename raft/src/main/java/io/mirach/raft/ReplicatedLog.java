@@ -18,11 +18,12 @@ public interface ReplicatedLog<R> {
     UUID groupId();
 
     /**
-     * Takes ownership of {@code command} and copies it once, into the entry. Completes on the apply
-     * thread, in index order, after commit (fsynced on a majority) and apply. Fails with {@link
-     * RefusedException} (certainly not appended) or {@link OutcomeUnknownException} (may have been,
-     * or may yet be, applied). A replica that was just elected takes commands, but holds them in
-     * its bounded queue until every older lease has ended.
+     * Takes ownership of {@code command} and copies it once, into the entry. Completes after commit
+     * (fsynced on a majority): on the apply thread in index order, or earlier on an event loop if
+     * the state machine {@link ReplicatedStateMachine#foresee foresees} the reply. Fails with
+     * {@link RefusedException} (certainly not appended) or {@link OutcomeUnknownException} (may
+     * have been, or may yet be, applied). A replica that was just elected takes commands, but holds
+     * them in its bounded queue until every older lease has ended.
      *
      * @throws IllegalArgumentException if the command is more than 64 KiB larger than an entry may
      *     be; it is released
@@ -48,6 +49,13 @@ public interface ReplicatedLog<R> {
      * @param strict trust no clock: ask a majority even when the lease holds
      */
     CompletableFuture<Void> readable(boolean strict);
+
+    /**
+     * Has this leader apply now what it has {@link ReplicatedStateMachine#foresee foreseen}, up to
+     * an index. Completes at once or on the apply thread: never block there. Fails with {@link
+     * RefusedException} if it leads no more, or too many wait.
+     */
+    CompletableFuture<Void> whenApplied(long index);
 
     /**
      * Keeps in this replica's log what is behind {@code index}, for a replica that is being brought

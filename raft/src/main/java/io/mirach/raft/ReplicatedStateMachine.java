@@ -47,6 +47,19 @@ public interface ReplicatedStateMachine<R> extends AutoCloseable {
     default void appended(Supplier<List<ByteBuf>> commands) {}
 
     /**
+     * On the leader: the replies that a committed entry is certain to get. Its callers then have
+     * them before it is applied, so readers of what it changes must wait by {@link
+     * ReplicatedLog#whenApplied}. Called on an event loop, also while entries are applied, this one
+     * included. Must neither block nor change the replicated state.
+     *
+     * @param commands as for {@link #apply}
+     * @return empty to have the entry answered when it is applied
+     */
+    default Optional<List<R>> foresee(long index, List<ByteBuf> commands) {
+        return Optional.empty();
+    }
+
+    /**
      * Applies one entry as a whole, together with its position.
      *
      * @param commands the batch, in order; each a read-only view that is valid during the call only

@@ -7,7 +7,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The commands that travel as one Raft entry, and who waits for them. It is completed once, by
- * whichever comes first: its apply, or the news that its leadership ended. Thread-safe.
+ * whichever comes first: its {@link EarlyAnswers early answer}, its apply, or the news that its
+ * leadership ended. Thread-safe.
  *
  * @param <R> the reply type of the state machine
  */
@@ -83,7 +84,7 @@ final class EntryBatch<R> {
         return completed.get();
     }
 
-    /** Hands each command its reply; the entry is committed and applied. */
+    /** Hands each command its reply; the entry is committed. */
     void applied(List<R> results) {
         if (!completed.compareAndSet(false, true)) {
             return;

@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -30,6 +31,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.Commits;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -38,6 +40,7 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drives a {@link ReplicatedStateMachine} with the entries that Ratis commits, on Ratis's updater
@@ -45,13 +48,14 @@ import org.apache.ratis.util.LifeCycle;
  *
  * @param <R> the reply type of the state machine
  */
-final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppender.Listener {
+final class EntryStateMachine<R> extends BaseStateMachine
+        implements PeerAppender.Listener, Commits.Listener {
     private static final long NOT_APPLYING = Long.MIN_VALUE;
     private static final CompletableFuture<Message> DONE =
             CompletableFuture.completedFuture(Message.EMPTY);
 
     private final ReplicatedStateMachine<R> stateMachine;
-    private final ReplicaListener listener;
+    private final ReplicaListener<R> listener;
     // No entry is being applied while the state is replaced.
     private final Object applyLock = new Object();
     private final EntryRun run; // Guarded by applyLock.
@@ -71,7 +75,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
 
     EntryStateMachine(
             ReplicatedStateMachine<R> stateMachine,
-            ReplicaListener listener,
+            ReplicaListener<R> listener,
             long checkpointBytes) {
         this.run = new EntryRun(checkpointBytes);
         this.stateMachine = stateMachine;
@@ -148,6 +152,16 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         return transaction;
     }
 
+    @Override
+    public boolean committed(long index, LongFunction<@Nullable TransactionContext> pending) {
+        return listener.committed(index, each -> batchOf(pending.apply(each)));
+    }
+
+    @SuppressWarnings("unchecked") // Only this group's proposer makes its transactions.
+    private @Nullable EntryBatch<R> batchOf(@Nullable TransactionContext transaction) {
+        return transaction == null ? null : (EntryBatch<R>) transaction.getStateMachineContext();
+    }
+
     // ---- Applying, on the updater thread ----
 
     @Override
@@ -192,7 +206,8 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     }
 
     private void apply(TransactionContext transaction, LogEntryProto entry) {
-        if (transaction.getStateMachineContext() instanceof EntryBatch<?> batch) {
+        EntryBatch<R> batch = batchOf(transaction);
+        if (batch != null && !batch.isCompleted()) {
             applyRun();
             CommittedEntry own = committed(entry);
             List<R> replies = stateMachine.apply(own.position(), own.commands(), own.place());
@@ -202,7 +217,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
             }
             noteApplied(entry);
             listener.applied(batch, applyingSinceNanos);
-            complete(batch, replies);
+            batch.applied(replies);
             listener.applied(entry.getIndex());
             return;
         }
@@ -236,11 +251,6 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         applied = TermIndex.valueOf(entry.getTerm(), entry.getIndex());
         long bytes = entryBytes + entry.getStateMachineLogEntry().getLogData().size();
         entryBytes = bytes;
-    }
-
-    @SuppressWarnings("unchecked") // Only this group's proposer makes its transactions.
-    private void complete(EntryBatch<?> batch, List<R> replies) {
-        ((EntryBatch<R>) batch).applied(replies);
     }
 
     @Override

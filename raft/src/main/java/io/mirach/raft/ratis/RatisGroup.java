@@ -5,10 +5,10 @@ import io.mirach.raft.LogPosition;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedStateMachine;
-import io.mirach.raft.RoleChange;
 import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.disk.AppliedMark;
 import io.mirach.raft.ratis.disk.EntryCache;
@@ -26,14 +26,17 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.CachingReplica;
+import org.apache.ratis.server.impl.Commits;
 import org.apache.ratis.server.impl.JointMembers;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,16 +45,8 @@ import org.slf4j.LoggerFactory;
  *
  * @param <R> the reply type of the state machine
  */
-final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaListener {
+final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaListener<R> {
     private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
-
-    /**
-     * The newest time that this replica was elected.
-     *
-     * @param election counts them
-     * @param nanos a time not before it
-     */
-    private record Elected(long election, long term, long nanos) {}
 
     /** A command may be this much larger than an entry is meant to be. */
     static final int COMMAND_SLACK_BYTES = 64 << 10;
@@ -75,13 +70,13 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
     private final LogHistory history;
     private final Dissent dissent;
     private final EntryCache entries;
+    private final RoleChanges roles;
+    private final EarlyAnswers<R> answers;
     private volatile RatisCalls calls;
     private volatile RaftServer.Division division;
     private volatile boolean served;
     private volatile boolean closing;
     private volatile boolean abandoned;
-    // Written under Ratis's lock of the division.
-    private volatile Elected elected = new Elected(0, -1, 0);
 
     RatisGroup(
             UUID groupId,
@@ -104,6 +99,8 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
         this.entries = new EntryCache(config.memory().entries());
         this.checkpoints =
                 new Checkpoints(stateMachine, view, config, host.checkpoints(), this::failed);
+        this.roles = new RoleChanges(this, host, executor, userStateMachine::roleChanged);
+        this.answers = new EarlyAnswers<>(userStateMachine, () -> applied().index(), timer);
         this.orders = new LeaderOrders<>(this, config, executor, timer);
         this.proposer =
                 new Proposer<>(
@@ -145,6 +142,18 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
     @Override
     public CompletableFuture<Void> readable(boolean strict) {
         return host.leases().readable(groupId, strict);
+    }
+
+    @Override
+    public CompletableFuture<Void> whenApplied(long index) {
+        CompletableFuture<Void> applied = answers.whenApplied(index);
+        // After it has joined the readers, so that no end of leadership passes it by.
+        if (leads()) {
+            Commits.applyNow(division);
+        } else {
+            refuseReaders();
+        }
+        return applied;
     }
 
     @Override
@@ -283,41 +292,32 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
     public void leaderChanged(RaftPeerId leader) {
         if (leader.equals(calls.server().getId())) {
             JointMembers.keep(division);
-            long next = elected.election + 1;
-            elected = new Elected(next, currentTerm(), host.nanoTime());
-            proposer.hold(next);
+            roles.elected();
         } else {
-            tellRole(new RoleChange(currentTerm(), false, Optional.of(PeerIds.uuid(leader))));
+            roles.follows(PeerIds.uuid(leader));
         }
     }
 
     @Override
     public void leaderReady(LogPosition firstEntry) {
-        Elected now = elected;
-        if (now.term != firstEntry.term()) {
-            return; // Lost and won again meanwhile; the new term's first entry is on its way.
-        }
-        tellRole(new RoleChange(firstEntry.term(), true, Optional.of(host.config().peerId())));
-        boolean first = firstEntry.index() == 0;
-        // Behind it on the same thread: nothing is answered from what a former leadership left.
-        offLock(() -> host.leases().began(groupId, now.election, now.term, now.nanos, first));
+        roles.ready(firstEntry);
     }
 
     @Override
     public void notLeader() {
         view.leadsNoMore();
-        long ended = elected.election;
-        offLock(() -> proposer.notLeader(ended));
-        host.leases().ended(groupId, Optional.empty());
-        tellRole(new RoleChange(currentTerm(), false, Optional.empty()));
+        roles.leadsNoMore();
+        offLock(this::refuseReaders);
     }
 
-    private void tellRole(RoleChange change) {
-        try {
-            executor.execute(() -> userStateMachine.roleChanged(change));
-        } catch (RejectedExecutionException e) {
-            LOG.debug("{} is closed and hears no more of {}", groupId, change);
-        }
+    private void refuseReaders() {
+        answers.refuseReaders(proposer.refused(RefusedException.Reason.NOT_LEADER));
+    }
+
+    @Override
+    public boolean committed(long index, LongFunction<@Nullable EntryBatch<R>> batches) {
+        // See applied: the other follower then has to hear of each commit at once.
+        return !closing && !view.leavesOneBehind() && answers.committed(index, batches);
     }
 
     @Override
@@ -327,7 +327,7 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
 
     @Override
     public long election() {
-        return elected.election;
+        return roles.election();
     }
 
     @Override
@@ -337,6 +337,7 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
 
     @Override
     public void applied(long index) {
+        answers.applied(index);
         if (abandoned) {
             return;
         }
@@ -393,6 +394,7 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
     public void failed(String what, Throwable cause) {
         host.failed(what + " (group " + groupId + ")", cause);
         offLock(() -> proposer.abandon(cause));
+        offLock(this::refuseReaders);
     }
 
     // ---- The host ----
@@ -428,11 +430,8 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
     /** Whether Ratis closed this replica though nobody here asked for it. */
     boolean stoppedByItself() {
         // One that is a member no more closes when it stands for election before it was held.
-        return served && !closing && view.stopped() && votes();
-    }
-
-    private boolean votes() {
-        return view.votesBeyond(Long.MIN_VALUE, host.config().peerId());
+        UUID self = host.config().peerId();
+        return served && !closing && view.stopped() && view.votesBeyond(Long.MIN_VALUE, self);
     }
 
     Proposer<R> proposer() {
@@ -472,7 +471,7 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
         abandoned = true;
         beginClose();
         proposer.abandon(cause);
-        tellRole(new RoleChange(elected.term, false, Optional.empty()));
+        roles.abandoned();
     }
 
     /** Nothing is accepted any more; what Ratis has will still be completed by it. */
@@ -482,6 +481,7 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
         proposer.close();
         host.leases().remove(groupId);
         entries.close();
+        offLock(this::refuseReaders);
     }
 
     /** Ratis is done with this replica, or will be soon. */

@@ -5,14 +5,20 @@ import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.peer.PeerAppender;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.jspecify.annotations.Nullable;
 
-/** What the group hears from Ratis. Called on Ratis's threads, at times under its lock. */
-interface ReplicaListener {
+/**
+ * What the group hears from Ratis. Called on Ratis's threads, at times under its lock.
+ *
+ * @param <R> the reply type of the state machine
+ */
+interface ReplicaListener<R> {
     /** The group's division exists, and is about to start with {@code storage}. */
     void initializing(RaftServer server, RaftStorage storage) throws IOException;
 
@@ -28,6 +34,9 @@ interface ReplicaListener {
 
     /** Which of this replica's elections is the newest. */
     long election();
+
+    /** See {@link EarlyAnswers#committed}. Called under no lock. */
+    boolean committed(long index, LongFunction<@Nullable EntryBatch<R>> batches);
 
     /** An entry is about to be applied. Called under no lock, and may block. */
     void beforeApply();

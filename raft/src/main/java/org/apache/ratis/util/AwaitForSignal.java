@@ -10,6 +10,8 @@ import java.util.concurrent.TimeUnit;
  * ms. This one keeps a signal for the next wait. Any thread may signal; only one may wait.
  */
 public final class AwaitForSignal {
+    private static final ThreadLocal<Boolean> MUTED = ThreadLocal.withInitial(() -> false);
+
     private final String name;
     private final BlockingQueue<Boolean> pending = new ArrayBlockingQueue<>(1);
 
@@ -27,7 +29,14 @@ public final class AwaitForSignal {
     }
 
     public void signal() {
-        pending.offer(true);
+        if (!MUTED.get()) {
+            pending.offer(true);
+        }
+    }
+
+    /** While it is muted, the current thread's signals are dropped. */
+    public static void mute(boolean isMuted) {
+        MUTED.set(isMuted);
     }
 
     @Override

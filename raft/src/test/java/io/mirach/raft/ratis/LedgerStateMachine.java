@@ -5,6 +5,7 @@ import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.RoleChange;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,9 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
      * @param batchSize how many commands that entry holds
      */
     record Receipt(long number, LogPosition entry, int batchSize, String command) {}
+
+    /** Commands that begin so are answered before they are applied, without their number. */
+    static final String FORESEEN = "foreseen ";
 
     private final Path file;
     private final boolean keeps;
@@ -119,6 +124,18 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
             }
             return receipts;
         }
+    }
+
+    @Override
+    public Optional<List<Receipt>> foresee(long index, List<ByteBuf> batch) {
+        ByteBuf mark = Unpooled.copiedBuffer(FORESEEN, StandardCharsets.UTF_8);
+        Receipt receipt = new Receipt(-1, new LogPosition(0, index), batch.size(), FORESEEN);
+        return batch.stream()
+                        .allMatch(
+                                command ->
+                                        ByteBufUtil.equals(command, 0, mark, 0, FORESEEN.length()))
+                ? Optional.of(Collections.nCopies(batch.size(), receipt))
+                : Optional.empty();
     }
 
     /** The quick compiler has an intrinsic for this checksum only. */

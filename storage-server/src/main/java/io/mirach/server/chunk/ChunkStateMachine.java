@@ -2,6 +2,7 @@ package io.mirach.server.chunk;
 
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.CommittedEntry;
 import io.mirach.raft.EntryPlace;
@@ -20,6 +21,7 @@ import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.LayerRecord;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -43,6 +45,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private final RecordPrefetch prefetch =
             new RecordPrefetch(
                     (layer, block, perExtent) -> store().warm(layer, block, perExtent),
+                    (layer, block) -> store().stripes().isRemembered(layer, block),
                     Scheduler::nanoTime);
     // Read by any thread; replaced by an import.
     private volatile ChunkStore store;
@@ -50,6 +53,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private volatile GroupTables tables;
     // The tables of an entry that cuts a clone's tie, while it is committed; else null.
     private volatile GroupTables cutting;
+    private volatile AnsweredWrites answered;
     // Confined to whoever applies.
     private BlockWriter blocks;
     private WindowCache windows;
@@ -98,6 +102,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
                 });
         tables = GroupTables.of(current.tables());
         windows = new WindowCache(current, current.cacheCapacity(WINDOWS_KEPT));
+        answered = new AnsweredWrites(this::tables, windows, current.appliedPosition().index());
         ExtentCache extents = new ExtentCache(current, current.cacheCapacity(EXTENTS_KEPT));
         blocks = new BlockWriter(groupId, current, extents, damageListener);
         changes = new TableChanges(blocks, new TailCut(current, blocks), windows, tables);
@@ -139,6 +144,21 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     /** From now on, these threads fetch the records that appended entries will need. */
     public void prefetchOn(Executor readers) {
         prefetch.use(readers);
+    }
+
+    @Override
+    public Optional<List<ChunkReply>> foresee(long index, List<ByteBuf> commands) {
+        return answered.add(index, DecodedEntry.decode(commands))
+                ? Optional.of(Collections.nCopies(commands.size(), ChunkReply.of(ErrorCode.OK)))
+                : Optional.empty();
+    }
+
+    /**
+     * The entry that has to be applied before a read of these blocks, since a write of it is
+     * acknowledged; -1 if there is none. For any thread.
+     */
+    public long awaitedBy(long firstBlock, long blockCount) {
+        return answered.newestIn(firstBlock, blockCount);
     }
 
     @Override
@@ -196,8 +216,10 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
                 changes.begin(batch);
                 layers.begin(batch, position.index());
                 var places = new DataPlace.Finder(store, logged.place(), logged.commands());
+                int first = replies.size();
                 new EntryTarget(places, blocks, windows, changes, layers, digestsOrdered)
                         .apply(each.commands(), replies);
+                answered.verify(position.index(), replies.subList(first, replies.size()));
                 batch.endEntry(position.index());
             }
             blocks.end();
@@ -209,6 +231,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         }
         // After the commit: a reader that passes the new checks finds the new blocks.
         tables = changes.tables();
+        answered.applied(position.index());
         if (!digestsOrdered.isEmpty()) {
             // After the commit too: wherever in its entry the order is, the whole entry counts.
             digestsOrdered.forEach(order -> digestListener.ordered(groupId, order, store::export));
@@ -227,6 +250,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
             try (ChunkBatch batch = store.begin()) {
                 batch.commit(position);
             }
+            answered.applied(position.index());
         }
     }
 
@@ -332,6 +356,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
             if (isMixed()) {
                 use(store);
                 store.inPlace().install();
+                answered.applied(store.appliedPosition().index());
             } else {
                 stores.install(groupId, store, this::use);
             }

@@ -11,12 +11,16 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record DecodedEntry(CommittedEntry logged, List<ChunkCommand> commands) {
     static DecodedEntry of(CommittedEntry logged) {
-        List<ChunkCommand> commands = new ArrayList<>(logged.commands().size());
-        for (ByteBuf command : logged.commands()) {
+        return new DecodedEntry(logged, decode(logged.commands()));
+    }
+
+    static List<ChunkCommand> decode(List<ByteBuf> encoded) {
+        List<ChunkCommand> commands = new ArrayList<>(encoded.size());
+        for (ByteBuf command : encoded) {
             // Decoding moves the indexes of a view of its own.
             commands.add(ChunkCommandCodec.decode(command.slice()));
         }
-        return new DecodedEntry(logged, commands);
+        return commands;
     }
 
     /**
@@ -33,12 +37,15 @@ record DecodedEntry(CommittedEntry logged, List<ChunkCommand> commands) {
 
     private boolean writesWholeBlocks() {
         for (ChunkCommand command : commands) {
-            if (!(command instanceof ChunkCommand.Write write)
-                    || write.offsetBytes() % Block.BYTES != 0
-                    || write.data().readableBytes() % Block.BYTES != 0) {
+            if (!(command instanceof ChunkCommand.Write write) || !isOfWholeBlocks(write)) {
                 return false;
             }
         }
         return true;
+    }
+
+    static boolean isOfWholeBlocks(ChunkCommand.Write write) {
+        return write.offsetBytes() % Block.BYTES == 0
+                && write.data().readableBytes() % Block.BYTES == 0;
     }
 }

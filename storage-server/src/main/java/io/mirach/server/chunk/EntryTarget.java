@@ -87,15 +87,8 @@ final class EntryTarget implements ChunkCommand.Target {
             long offsetBytes,
             long lengthBytes,
             Consumer<VolumeState> effect) {
-        Optional<VolumeState> known = changes.tables().volume(identity.volume());
-        if (known.isEmpty()) {
-            return ErrorCode.NO_SUCH_VOLUME;
-        }
-        VolumeState volume = known.get();
-        if (!volume.volume().serves(identity.slot())) {
-            return ErrorCode.WRONG_PG;
-        }
-        ErrorCode writer = volume.checkWriter(identity.epoch());
+        GroupTables tables = changes.tables();
+        ErrorCode writer = checkWriter(tables, identity);
         if (writer != ErrorCode.OK) {
             return writer;
         }
@@ -108,15 +101,34 @@ final class EntryTarget implements ChunkCommand.Target {
             }
             case NEW -> {}
         }
-        ErrorCode layer = changes.tables().checkHead(volume, identity.head());
-        if (layer != ErrorCode.OK) {
-            return layer;
-        }
-        ErrorCode range = volume.checkRange(identity.slot(), offsetBytes, lengthBytes);
-        if (range == ErrorCode.OK) {
-            effect.accept(volume);
+        ErrorCode place = checkPlace(tables, identity, offsetBytes, lengthBytes);
+        if (place == ErrorCode.OK) {
+            effect.accept(tables.volume(identity.volume()).orElseThrow());
             windows.record(identity);
         }
-        return range;
+        return place;
+    }
+
+    /** The checks that come before the one for duplicates. */
+    static ErrorCode checkWriter(GroupTables tables, WriteIdentity identity) {
+        Optional<VolumeState> known = tables.volume(identity.volume());
+        if (known.isEmpty()) {
+            return ErrorCode.NO_SUCH_VOLUME;
+        }
+        VolumeState volume = known.get();
+        if (!volume.volume().serves(identity.slot())) {
+            return ErrorCode.WRONG_PG;
+        }
+        return volume.checkWriter(identity.epoch());
+    }
+
+    /** Those that come after it. */
+    static ErrorCode checkPlace(
+            GroupTables tables, WriteIdentity identity, long offsetBytes, long lengthBytes) {
+        VolumeState volume = tables.volume(identity.volume()).orElseThrow();
+        ErrorCode layer = tables.checkHead(volume, identity.head());
+        return layer != ErrorCode.OK
+                ? layer
+                : volume.checkRange(identity.slot(), offsetBytes, lengthBytes);
     }
 }

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -35,12 +36,18 @@ final class RecordPrefetch {
     private static final int FLATTENED_LAYERS = 4;
 
     private final Records records;
+    private final BiPredicate<LayerId, Long> isInMemory;
     private final LongSupplier nanoTime;
     private final AtomicInteger credit = new AtomicInteger();
     private final AtomicInteger skipped = new AtomicInteger();
     private volatile Executor readers = fetch -> {};
 
-    RecordPrefetch(Records records, LongSupplier nanoTime) {
+    /**
+     * @param isInMemory whether the heap has a block's place; then the other records were used
+     *     lately too
+     */
+    RecordPrefetch(Records records, BiPredicate<LayerId, Long> isInMemory, LongSupplier nanoTime) {
+        this.isInMemory = isInMemory;
         this.records = records;
         this.nanoTime = nanoTime;
     }
@@ -87,6 +94,9 @@ final class RecordPrefetch {
     }
 
     private void fetch(WriteIdentity write, long offsetBytes, GroupTables tables) {
+        if (isInMemory.test(write.head(), Block.indexOf(offsetBytes))) {
+            return;
+        }
         readers.execute(
                 () ->
                         tables.volume(write.volume())

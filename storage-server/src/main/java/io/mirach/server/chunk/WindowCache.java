@@ -13,9 +13,13 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 
-/** The windows that apply works on, as of the entry under way. Confined to the apply thread. */
+/**
+ * The windows that apply works on, as of the entry under way. Confined to the apply thread, except
+ * {@link #isKnownToReach}.
+ */
 final class WindowCache {
     private record WindowKey(VolumeId volume, Epoch epoch, Slot slot) {
         static WindowKey of(WriteIdentity identity) {
@@ -26,10 +30,12 @@ final class WindowCache {
     private final ChunkStore store;
     private final IntSupplier capacity;
     private final Map<WindowKey, WriteWindow> windows = new LinkedHashMap<>(16, 0.75f, true);
+    // Of those windows that were written to.
+    private final Map<WindowKey, Long> bases = new ConcurrentHashMap<>();
     private final Set<WindowKey> changed = new LinkedHashSet<>();
 
     /**
-     * @param capacity windows kept between entries; each takes about 650 bytes
+     * @param capacity windows kept between entries; each takes about 700 bytes
      */
     WindowCache(ChunkStore store, IntSupplier capacity) {
         this.store = store;
@@ -47,22 +53,38 @@ final class WindowCache {
         changed.add(key);
     }
 
+    static boolean isSameWindow(WriteIdentity one, WriteIdentity other) {
+        return WindowKey.of(one).equals(WindowKey.of(other));
+    }
+
+    /**
+     * Whether memory shows that a write is not below its window, as of the last {@link #flushTo}.
+     * For any thread.
+     */
+    boolean isKnownToReach(WriteIdentity identity) {
+        Long base = bases.get(WindowKey.of(identity));
+        return base != null && identity.sequence() >= base;
+    }
+
     /** The volume's windows of other epochs than these are being deleted from the store. */
     void forgetExcept(VolumeId volume, Collection<Epoch> kept) {
         windows.keySet()
                 .removeIf(key -> key.volume().equals(volume) && !kept.contains(key.epoch()));
+        bases.keySet().removeIf(key -> key.volume().equals(volume) && !kept.contains(key.epoch()));
         changed.removeIf(key -> key.volume().equals(volume) && !kept.contains(key.epoch()));
     }
 
     /** Ends an entry: its changes go into the batch. */
     void flushTo(ChunkBatch batch) {
         for (WindowKey key : changed) {
-            batch.putWindow(key.volume(), key.epoch(), key.slot(), windows.get(key));
+            WriteWindow window = windows.get(key);
+            batch.putWindow(key.volume(), key.epoch(), key.slot(), window);
+            bases.put(key, window.base());
         }
         changed.clear();
         Iterator<WindowKey> eldest = windows.keySet().iterator();
         while (windows.size() > capacity.getAsInt()) {
-            eldest.next();
+            bases.remove(eldest.next());
             eldest.remove();
         }
     }

@@ -82,11 +82,19 @@ final class StoredCounts {
         List<Subject> subjects =
                 query.groups().stream().map(group -> new Subject(group, query.only())).toList();
         return CompletableFuture.allOf(
-                        subjects.stream().map(this::refreshed).toArray(CompletableFuture[]::new))
+                        subjects.stream()
+                                .map(this::refreshedOnceApplied)
+                                .toArray(CompletableFuture[]::new))
                 .thenApply(
                         done ->
                                 JsonBody.encode(
                                         query.answer(newest(subjects)), ByteBufAllocator.DEFAULT));
+    }
+
+    private CompletableFuture<Void> refreshedOnceApplied(Subject subject) {
+        return Scheduler.completeOnTimeout(
+                        chunks.applied(subject.group()), null, WAIT_MS, TimeUnit.MILLISECONDS)
+                .thenCompose(applied -> refreshed(subject));
     }
 
     /** Completes once the newest count of the group is as new as need be, or there can be none. */

@@ -248,7 +248,7 @@ public final class ChunkStore implements AutoCloseable {
         return defragmenter;
     }
 
-    LoggedStripes stripes() {
+    public LoggedStripes stripes() {
         return stripes;
     }
 
@@ -342,9 +342,7 @@ public final class ChunkStore implements AutoCloseable {
     /** Brings the records that a write of this block looks at into RocksDB's cache. */
     public void warm(LayerId layer, long block, int blocksPerExtent) {
         records.warm(ChunkKeys.extent(layer.value(), block / blocksPerExtent));
-        if (stripes.remembered(layer.value(), LoggedStripe.number(block)) == null) {
-            records.warm(ChunkKeys.loggedStripe(layer.value(), LoggedStripe.number(block)));
-        }
+        records.warm(ChunkKeys.loggedStripe(layer.value(), LoggedStripe.number(block)));
     }
 
     public Optional<WriteWindow> window(VolumeId volume, Epoch epoch, Slot slot) {

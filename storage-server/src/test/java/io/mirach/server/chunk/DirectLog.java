@@ -26,6 +26,8 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
 
     final List<UUID> transfers = new ArrayList<>();
     final List<UUID> followers = new ArrayList<>();
+    final List<Long> awaited = new ArrayList<>();
+    final CompletableFuture<Void> applied = new CompletableFuture<>();
     private final ChunkStateMachine machine;
     private final LogFolder files;
     private final List<Proposal> held = new ArrayList<>();
@@ -48,11 +50,24 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
         return !held.isEmpty();
     }
 
+    /** Answers what is held without applying it; false if the machine does not foresee that. */
+    boolean answerEarly() {
+        for (int i = 0; i < held.size(); i++) {
+            Proposal proposal = held.get(i);
+            if (!proposal.reply().isDone()) {
+                machine.foresee(nextIndex + i, List.of(proposal.command()))
+                        .ifPresent(replies -> proposal.reply().complete(replies.get(0)));
+            }
+        }
+        return held.stream().allMatch(proposal -> proposal.reply().isDone());
+    }
+
     void release() {
         holding = false;
         List<Proposal> all = List.copyOf(held);
         held.clear();
         all.forEach(proposal -> apply(proposal.command(), proposal.reply()));
+        applied.complete(null);
     }
 
     void refuse(RuntimeException e) {
@@ -98,6 +113,12 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
         return readRefusal == null
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(readRefusal);
+    }
+
+    @Override
+    public synchronized CompletableFuture<Void> whenApplied(long index) {
+        awaited.add(index);
+        return applied;
     }
 
     @Override

@@ -21,7 +21,9 @@ class RecordPrefetchTest {
     private final List<Long> fetched = new ArrayList<>();
     private long readNanos;
     private Replica replica;
-    private final RecordPrefetch prefetch = new RecordPrefetch(this::warm, nanos::get);
+    private boolean inMemory;
+    private final RecordPrefetch prefetch =
+            new RecordPrefetch(this::warm, (layer, block) -> inMemory, nanos::get);
 
     @BeforeEach
     void open(@TempDir Path dir) {
@@ -52,6 +54,14 @@ class RecordPrefetchTest {
         append(10 * RecordPrefetch.FETCHES_PER_DISK_READ);
         fetched.clear();
         append(1);
+        assertThat(fetched).isEmpty();
+    }
+
+    @Test
+    void nothingIsFetchedForABlockWhosePlaceIsInMemory() {
+        readNanos = RecordPrefetch.DISK_NANOS;
+        inMemory = true;
+        append(3 * RecordPrefetch.ENTRIES_PER_PROBE);
         assertThat(fetched).isEmpty();
     }
 

@@ -79,6 +79,11 @@ public final class DirectMetaLog implements ReplicatedLog<MetaReply> {
     }
 
     @Override
+    public CompletableFuture<Void> whenApplied(long index) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
     public LogPin pin(long index, LongSupplier maxLogBytes) {
         throw new UnsupportedOperationException();
     }

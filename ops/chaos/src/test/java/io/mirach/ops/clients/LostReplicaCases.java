@@ -85,8 +85,7 @@ abstract class LostReplicaCases {
 
     private static List<Path> keptAside(TestCluster cluster) throws IOException {
         try (Stream<Path> files = Files.list(cluster.node(3).dataDir().resolve("raft"))) {
-            return files.filter(file -> isNamed(file, "(lost|replaced)-.*"))
-                    .toList();
+            return files.filter(file -> isNamed(file, "(lost|replaced)-.*")).toList();
         }
     }
 
@@ -136,7 +135,8 @@ abstract class LostReplicaCases {
             try (Stream<Path> files = Files.list(log)) {
                 closed = files.filter(file -> isNamed(file, "log_[0-9]+-[0-9]+")).toList();
             }
-            if (closed.stream().mapToLong(file -> file.toFile().length()).sum() > VOLUME_BYTES / 4) {
+            if (closed.stream().mapToLong(file -> file.toFile().length()).sum()
+                    > VOLUME_BYTES / 4) {
                 return closed.stream().filter(file -> isNamed(file, "log_0-[0-9]+")).findFirst();
             }
         }

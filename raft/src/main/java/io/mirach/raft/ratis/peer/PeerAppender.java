@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>A follower that needs entries which the log no longer has, or is mixed, hears so once a
  * second, and heartbeats between: only backfill can help it.
  */
-public final class PeerAppender extends LogAppenderBase implements PeerLink.User {
+public final class PeerAppender extends LogAppenderBase implements PeerLink.User, Commits.Sender {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAppender.class);
 
     private static final long NOTICE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -147,11 +147,20 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
 
     private void sendSoon() {
         if (due.compareAndSet(false, true)) {
-            try {
-                link.loop().execute(this::send);
-            } catch (RejectedExecutionException e) {
-                LOG.debug("{} has nothing to send on any more", this);
-            }
+            onLoop(this::send);
+        }
+    }
+
+    @Override
+    public void commitSoon() {
+        onLoop(() -> progress(getFollower().getMatchIndex()));
+    }
+
+    private void onLoop(Runnable task) {
+        try {
+            link.loop().execute(task);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("{} has nothing to send on any more", this);
         }
     }
 

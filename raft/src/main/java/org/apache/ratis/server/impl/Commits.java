@@ -3,9 +3,14 @@ package org.apache.ratis.server.impl;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Method;
+import java.util.function.LongFunction;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.statemachine.TransactionContext;
+import org.apache.ratis.util.AwaitForSignal;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Has a leader commit on the thread that heard of a follower's progress. Ratis 3.3.0 wakes another
@@ -13,6 +18,23 @@ import org.apache.ratis.server.raftlog.RaftLog;
  */
 public final class Commits {
     private static final MethodHandle UPDATE = update();
+
+    /** A state machine that hears of commits before the thread that applies them. */
+    public interface Listener {
+        /**
+         * Called under no lock.
+         *
+         * @param pending by index; null unless this leader has made the entry and not applied it
+         * @return whether that thread can sleep on; it looks by itself every 100 ms
+         */
+        boolean committed(long index, LongFunction<@Nullable TransactionContext> pending);
+    }
+
+    /** Each appender. */
+    public interface Sender {
+        /** Has its loop call {@link #advance}. Never blocks. */
+        void commitSoon();
+    }
 
     private Commits() {}
 
@@ -41,20 +63,30 @@ public final class Commits {
     }
 
     /**
-     * Whether the sync that a replica's log has just noted may commit something. If not, a
-     * follower's answer is still to come, and {@link #advance} will see the sync. Takes no lock
+     * A replica's log has noted a sync. If a follower is ahead of the commit, its loop commits now.
+     * Otherwise an answer is still to come, and {@link #advance} will see the sync. Takes no lock
      * that is held for long.
+     *
+     * @param alone has Ratis commit in a group without followers
      */
-    public static boolean mayFollowSync(RaftServer.Division division) {
+    public static void synced(RaftServer.Division division, Runnable alone) {
         RaftServerImpl server = (RaftServerImpl) division;
         LeaderStateImpl leader = server.getRole().getLeaderState().orElse(null);
         if (leader == null) {
-            return false;
+            return;
+        }
+        if (server.getRaftConf().getConf().size() == 1) {
+            alone.run();
         }
         long committed = server.getRaftLog().getLastCommittedIndex();
-        return server.getRaftConf().getConf().size() == 1
-                || leader.getLogAppenders()
-                        .anyMatch(each -> each.getFollower().getMatchIndex() > committed);
+        leader.getLogAppenders()
+                .filter(each -> each.getFollower().getMatchIndex() > committed)
+                .forEach(each -> ((Sender) each).commitSoon());
+    }
+
+    /** Wakes the thread that applies. Never blocks. */
+    public static void applyNow(RaftServer.Division division) {
+        ((RaftServerImpl) division).getState().notifyStateMachineUpdater();
     }
 
     /**
@@ -75,20 +107,38 @@ public final class Commits {
         if (Math.min(matchIndex, log.getFlushIndex()) <= log.getLastCommittedIndex()) {
             return true;
         }
+        long committed;
         synchronized (server) {
             boolean membersCommitted =
                     server.getRaftConf().getLogEntryIndex() <= log.getLastCommittedIndex();
             if (!state.isRunning() || !membersCommitted) {
                 return false;
             }
-            try {
-                UPDATE.invokeExact(state);
-            } catch (RuntimeException | Error e) {
-                throw e;
-            } catch (Throwable t) {
-                throw new IllegalStateException(t);
-            }
-            return true;
+            updateQuietly(state);
+            // Under the lock: later it may be another leader's commit, of other entries.
+            committed = log.getLastCommittedIndex();
+        }
+        long term = state.getCurrentTerm();
+        if (!(server.getStateMachine() instanceof Listener listener
+                && listener.committed(
+                        committed,
+                        index -> state.getTransactionContext(TermIndex.valueOf(term, index))))) {
+            applyNow(server);
+        }
+        return true;
+    }
+
+    /** Leaves the thread that applies asleep. */
+    private static void updateQuietly(LeaderStateImpl state) {
+        AwaitForSignal.mute(true);
+        try {
+            UPDATE.invokeExact(state);
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable t) {
+            throw new IllegalStateException(t);
+        } finally {
+            AwaitForSignal.mute(false);
         }
     }
 }

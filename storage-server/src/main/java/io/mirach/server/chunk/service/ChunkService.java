@@ -1,6 +1,7 @@
 package io.mirach.server.chunk.service;
 
 import io.mirach.model.Block;
+import io.mirach.model.BlockRange;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -60,8 +61,8 @@ import org.jspecify.annotations.Nullable;
  * replica may.
  *
  * <p>Threading: any thread; never blocks. Small reads are answered on the event loop that asks,
- * other reads on the reader threads, and writes on the apply thread. Every future fails with {@link
- * MirachException}, by itself or as the cause of a CompletionException.
+ * other reads on the reader threads, and writes on a thread of the log. Every future fails with
+ * {@link MirachException}, by itself or as the cause of a CompletionException.
  */
 public final class ChunkService implements AutoCloseable {
     // To copy and verify more would hold up the other requests of an event loop.
@@ -114,6 +115,14 @@ public final class ChunkService implements AutoCloseable {
     /** The state of a group that is served here. */
     public Optional<ChunkStateMachine> machine(PlacementGroupId id) {
         return Optional.ofNullable(groups.get(id)).map(ServedGroup::machine);
+    }
+
+    /** Completes when that state has the writes that were acknowledged here, or cannot get them. */
+    public CompletableFuture<Void> applied(PlacementGroupId id) {
+        ServedGroup group = groups.get(id);
+        return group == null
+                ? CompletableFuture.completedFuture(null)
+                : group.applied(0, Long.MAX_VALUE).exceptionally(leadsNoMore -> null);
     }
 
     /** Reads from such a state on its data dir's threads. Fails if that takes very long. */
@@ -380,7 +389,7 @@ public final class ChunkService implements AutoCloseable {
         ServedGroup group = groups.get(query.group());
         return group == null
                 ? noSuchGroup(query.group())
-                : group.readable(true)
+                : group.readable(true, 0, 0)
                         .thenApplyAsync(
                                 leads -> HeldVolumes.of(group.machine().tables(), query.after()),
                                 ChunkService::listAside);
@@ -406,7 +415,12 @@ public final class ChunkService implements AutoCloseable {
         DataRead work = new DataRead(target, request.firstBlock(), request.blockCount(), allocator);
         ServedRead read = new ServedRead(groups, group, work);
         LoopReads loop = LoopReads.current();
-        CompletableFuture<Void> allowed = readable(group, request.strict(), target);
+        CompletableFuture<Void> allowed =
+                forHead(
+                        group,
+                        target,
+                        group.readable(
+                                request.strict(), request.firstBlock(), request.blockCount()));
         if (allowed.isDone() && !allowed.isCompletedExceptionally()) {
             return start(read, loop);
         }
@@ -439,14 +453,18 @@ public final class ChunkService implements AutoCloseable {
         if (group == null) {
             return noSuchGroup(request.placementGroup());
         }
-        return readable(group, request.strict(), target)
+        BlockRange range = request.range();
+        return forHead(
+                        group,
+                        target,
+                        group.readable(request.strict(), range.firstBlock(), range.blockCount()))
                 .thenCompose(nothing -> onThread(group, new StatusRead(target, request)));
     }
 
-    private CompletableFuture<Void> readable(ServedGroup group, boolean strict, ReadTarget target) {
+    private CompletableFuture<Void> forHead(
+            ServedGroup group, ReadTarget target, CompletableFuture<Void> leads) {
         // The state is looked at after the log's word: what was acknowledged before the read came
         // is in it. That the lease may end meanwhile does no harm, later state is as good.
-        CompletableFuture<Void> leads = group.readable(strict);
         return target.mayBeHead()
                 ? leads.thenCompose(
                         nothing ->

@@ -35,6 +35,8 @@ final class ServedGroup {
     /** A backfill may slow writes, but none may wait or be refused for longer. */
     static final long LONGEST_BRAKED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    private static final CompletableFuture<Void> APPLIED = CompletableFuture.completedFuture(null);
+
     private final ServedDir dir;
     private final PlacementGroupId id;
     private final ReplicatedLog<ChunkReply> log;
@@ -206,9 +208,21 @@ final class ServedGroup {
         }
     }
 
-    /** Completes when this replica may answer reads; fails with MirachException. */
-    CompletableFuture<Void> readable(boolean strict) {
-        return log.readable(strict)
+    /**
+     * Completes when the store has all acknowledged writes to some blocks; see {@link
+     * ReplicatedLog#whenApplied}.
+     */
+    CompletableFuture<Void> applied(long firstBlock, long blockCount) {
+        long index = machine.awaitedBy(firstBlock, blockCount);
+        return index < 0 ? APPLIED : log.whenApplied(index);
+    }
+
+    /** Completes when this replica may answer a read of some blocks; fails with MirachException. */
+    CompletableFuture<Void> readable(boolean strict, long firstBlock, long blockCount) {
+        CompletableFuture<Void> applied = applied(firstBlock, blockCount);
+        return (applied == APPLIED
+                        ? log.readable(strict)
+                        : applied.thenCompose(done -> log.readable(strict)))
                 .exceptionally(
                         failure -> {
                             throw refusal(failure, false);

@@ -1,5 +1,6 @@
 package io.mirach.server.store.segment;
 
+import io.mirach.model.LayerId;
 import io.mirach.server.store.cache.RecordVersion;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LoggedBlock;
@@ -237,6 +238,11 @@ public final class LoggedStripes {
     /** A stripe's record if it is in memory, else null; see {@link RecordVersion}. Any thread. */
     public byte[] remembered(long layer, long number) {
         return records.get(this, layer, number);
+    }
+
+    /** Whether that of a block is. */
+    public boolean isRemembered(LayerId layer, long block) {
+        return remembered(layer.value(), LoggedStripe.number(block)) != null;
     }
 
     /** Keeps in memory what a reader found, if its token still holds. For any thread. */

@@ -54,6 +54,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     private final GateQuestions gates;
     private final Map<FakeGroup.Entry, CompletableFuture<List<R>>> unanswered =
             new LinkedHashMap<>();
+    private final FakeEarlyAnswers<R> answers;
     private final Map<UUID, Contact> followers = new HashMap<>();
     private final List<Long> pins = new ArrayList<>();
     private Optional<UUID> leader = Optional.empty();
@@ -71,6 +72,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         this.stored = group.logs.get(host.peerId());
         this.mixed = machine.isMixed();
         this.gates = new GateQuestions(this, group);
+        this.answers = new FakeEarlyAnswers<>(this, group, unanswered);
         machine.opened(stored.files.segments());
         goOnBehindState();
         later(this::applyAll);
@@ -115,6 +117,9 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
                                         reply.completeExceptionally(
                                                 new OutcomeUnknownException(
                                                         "leadership was lost", null))));
+        RefusedException refused = new RefusedException(RefusedException.Reason.NOT_LEADER, next);
+        answers.takeReaders()
+                .forEach(each -> thread.execute(() -> each.completeExceptionally(refused)));
         RoleChange change = new RoleChange(term, leads(), leader);
         later(() -> machine.roleChanged(change));
     }
@@ -139,7 +144,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
             stored.lastIndex = group.lastIndex();
             // A follower may hear of commits late, and then has several entries to apply.
             long lagNanos = leads() ? 0 : world.random().nextLong(10 * World.MS);
-            world.after(lagNanos + host.raft.network.latencyNanos(), () -> later(this::applyAll));
+            world.after(lagNanos + host.raft.network.latencyNanos(), () -> later(this::committed));
         } else if (needsBackfill && world.now() >= backfillDueNanos) {
             backfillDueNanos = world.now() + World.SECOND;
             later(() -> backfill(new LogPosition(term, first)));
@@ -186,6 +191,14 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         }
     }
 
+    private void committed() {
+        if (answers.answer()) {
+            world.after(world.random().nextLong(100 * World.MS), () -> later(this::applyAll));
+        } else {
+            applyAll();
+        }
+    }
+
     private void applyAll() {
         while (!mixed && applied().index() < stored.lastIndex) {
             // Only an entry that is applied by itself gives replies to compare.
@@ -204,6 +217,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
                 checkpoint();
             }
         }
+        answers.applied();
     }
 
     /** The next entries with commands, as far as the observer has heard of them. */
@@ -284,6 +298,12 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         return leads() && group.hasLease(this) && applied().term() == stored.term
                 ? CompletableFuture.completedFuture(null)
                 : refused(RefusedException.Reason.NOT_READY);
+    }
+
+    @Override
+    public CompletableFuture<Void> whenApplied(long index) {
+        later(this::applyAll);
+        return leads() ? answers.addReader() : refused(RefusedException.Reason.NOT_LEADER);
     }
 
     CompletableFuture<?> configure(Members members) {

@@ -402,8 +402,8 @@ class SegmentedRaftLogWorker implements LogWriter.Log {
     private void endSync() {
         stopTimer();
         flushed(nextIndex - 1);
-        if (onFlush != null && server != null && Commits.mayFollowSync(server)) {
-            onFlush.run();
+        if (onFlush != null && server != null) {
+            Commits.synced(server, onFlush);
         }
         unsynced.forEach(Task::done);
         unsynced.clear();
