@@ -292,11 +292,13 @@ class DiskPreparationIT {
                 root.resolve("identity"),
                 "{\"clusterId\":\"%s\",\"node\":\"%s\",\"dirId\":\"%s\"}"
                         .formatted(cluster, node, new UUID(2, id)));
+        // A mount namespace that another process makes meanwhile would keep the disk mounted.
         sh(
-                ("mkfs.ext4 -q %1$s && mount %1$s mnt && mv identity mnt/mirach-dir.json"
+                ("mkfs.ext4 -q %1$s && unshare -m sh -c 'mount %1$s mnt"
+                                + " && mv identity mnt/mirach-dir.json"
                                 + " && mkdir -m 700 mnt/store && echo data >mnt/store/block"
                                 + " && ln -s $PWD/etc mnt/store/link && chown -hR 4711 mnt"
-                                + " && touch mnt/others && chown 4712 mnt/others && umount mnt")
+                                + " && touch mnt/others && chown 4712 mnt/others && umount mnt'")
                         .formatted(disk));
     }
 
