@@ -6,9 +6,11 @@ import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.data.BlockStatusReply;
@@ -21,7 +23,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -29,6 +31,9 @@ import java.util.concurrent.CompletableFuture;
  * answers. Thread-safe.
  */
 final class AllocationQuery {
+    // Ends a query that has to be planned anew. No node answers it.
+    private static final ErrorCode SLOTS_MOVED = ErrorCode.PRECONDITION_FAILED;
+
     private final VolumeCalls calls;
     private final VolumeLife life;
     private final ByteBufAllocator allocator;
@@ -114,36 +119,42 @@ final class AllocationQuery {
     private CompletableFuture<BlockStatusReply> ask(BlockRange range, int maxRuns, Base base) {
         int runs = Math.min(maxRuns, BlockStatusReply.MAX_RUNS);
         Volume volume = life.volume();
-        Set<PlacementGroupId> groups = volume.placementGroupsOf(range);
-        List<CompletableFuture<BlockStatusReply>> answers = new ArrayList<>(groups.size());
-        for (PlacementGroupId group : groups) {
-            answers.add(
-                    calls.call(new PendingQuery(group, range, runs, base))
-                            .thenApply(BlockStatusReplyCodec::decode));
-        }
+        List<CompletableFuture<BlockStatusReply>> answers = new ArrayList<>();
+        SlotBits.byGroup(volume.slots(), volume.extentBytes(), range)
+                .forEach(
+                        (group, slotBits) ->
+                                answers.add(
+                                        calls.call(
+                                                        new PendingQuery(
+                                                                group, slotBits, range, runs, base))
+                                                .thenApply(BlockStatusReplyCodec::decode)));
         return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
-                .thenCompose(
-                        done -> {
-                            if (!life.volume().slots().equals(volume.slots())) {
-                                // A slot has moved meanwhile: its extents may be told by nobody.
-                                return ask(range, maxRuns, base);
-                            }
-                            return CompletableFuture.completedFuture(
-                                    BlockStatusReply.merge(
-                                            range,
-                                            runs,
-                                            answers.stream().map(Scheduler::join).toList()));
-                        });
+                .thenApply(
+                        done ->
+                                BlockStatusReply.merge(
+                                        range,
+                                        runs,
+                                        answers.stream().map(Scheduler::join).toList()))
+                .exceptionallyCompose(
+                        failure ->
+                                FutureFailure.cause(failure) instanceof MirachException e
+                                                && e.code() == SLOTS_MOVED
+                                        ? ask(range, maxRuns, base)
+                                        : CompletableFuture.failedFuture(failure));
     }
 
     private final class PendingQuery implements VolumeCalls.Request {
         private final PlacementGroupId group;
+        private final long slotBits;
         private final BlockRange range;
         private final int maxRuns;
         private final Base base;
+        private volatile boolean namesSlots;
 
-        PendingQuery(PlacementGroupId group, BlockRange range, int maxRuns, Base base) {
+        PendingQuery(
+                PlacementGroupId group, long slotBits, BlockRange range, int maxRuns, Base base) {
             this.group = group;
+            this.slotBits = slotBits;
             this.range = range;
             this.maxRuns = maxRuns;
             this.base = base;
@@ -161,12 +172,24 @@ final class AllocationQuery {
 
         @Override
         public Optional<MirachException> abandoned() {
-            return calls.unwanted().or(base::missing);
+            return calls.unwanted().or(base::missing).or(this::moved);
+        }
+
+        private Optional<MirachException> moved() {
+            return (slotBits & ~SlotBits.in(life.volume(), group)) == 0
+                    ? Optional.empty()
+                    : Optional.of(new MirachException(SLOTS_MOVED, "slots have left " + group));
+        }
+
+        @Override
+        public boolean wasOfLevel6() {
+            return namesSlots;
         }
 
         @Override
         public ByteBuf encode() {
             Volume volume = life.volume();
+            namesSlots = calls.namesSlots();
             return BlockStatusRequestCodec.encode(
                     new BlockStatusRequest(
                             group,
@@ -176,7 +199,8 @@ final class AllocationQuery {
                             range,
                             maxRuns,
                             life.strictReads(),
-                            base.layer()),
+                            base.layer(),
+                            namesSlots ? OptionalLong.of(slotBits) : OptionalLong.empty()),
                     allocator);
         }
     }

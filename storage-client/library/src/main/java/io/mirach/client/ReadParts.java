@@ -41,6 +41,7 @@ final class ReadParts {
     private final class PendingRead implements VolumeCalls.Request {
         private final Part part;
         private final BlockRange blocks;
+        private volatile boolean follows;
 
         PendingRead(Part part) {
             this.part = part;
@@ -65,6 +66,7 @@ final class ReadParts {
         @Override
         public ByteBuf encode() {
             Volume volume = life.volume();
+            follows = life.epoch().isEmpty() && calls.namesSlots();
             return ReadRequestCodec.encode(
                     new ReadRequest(
                             volume.placementGroupOfExtent(part.extentIndex()),
@@ -74,7 +76,13 @@ final class ReadParts {
                             blocks.firstBlock(),
                             (int) blocks.blockCount(),
                             life.strictReads()),
+                    follows,
                     allocator);
+        }
+
+        @Override
+        public boolean wasOfLevel6() {
+            return follows;
         }
 
         @Override

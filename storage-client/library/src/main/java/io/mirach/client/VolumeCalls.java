@@ -9,6 +9,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
@@ -32,10 +33,18 @@ final class VolumeCalls {
     private static final int MAX_DAMAGED_TRIES = 3;
     // The map that says why an attachment is over is on its way when a placement group knows.
     private static final long EXPLANATION_SECONDS = 3;
+    // A cutover is short, so the first pauses that wait for one do not grow.
+    private static final int CUTOVER_ROUNDS = 50;
+    private static final int CUTOVER_BACKOFF_ROUND = 2;
 
     /** A request to this volume; asks for the placement group anew before each try. */
     interface Request extends RoutedRequest {
         PlacementGroupId placementGroup();
+
+        /** Whether its last try said what nodes below level 6 refuse; see {@link #namesSlots}. */
+        default boolean wasOfLevel6() {
+            return false;
+        }
 
         /**
          * Turns a reply's body into the call's result. Takes ownership, also if it throws. After
@@ -52,6 +61,7 @@ final class VolumeCalls {
     private final EventExecutor timer;
     private final RoutingConfig config;
     private final Requester requester;
+    private volatile boolean namesSlots = true;
 
     VolumeCalls(
             VolumeLife life,
@@ -81,6 +91,14 @@ final class VolumeCalls {
         return new VolumeCalls(life, routing, map, timer, config, other);
     }
 
+    /**
+     * Whether requests may say that this client follows moving slots. They are answered correctly
+     * without that too, only slower.
+     */
+    boolean namesSlots() {
+        return namesSlots;
+    }
+
     Requester requester() {
         return requester;
     }
@@ -102,10 +120,12 @@ final class VolumeCalls {
         return result;
     }
 
-    private final class Trial {
+    /** A request over all its tries. It leaves a group's router when its slot has moved. */
+    private final class Trial implements RoutedRequest {
         private final Request request;
         private final CompletableFuture<ByteBuf> result;
         private Volume volumeUsed;
+        private PlacementGroupId group;
         private int rounds;
         private int damaged;
 
@@ -122,9 +142,34 @@ final class VolumeCalls {
             }
             ClusterImage used = map.image();
             volumeUsed = life.volume();
-            routing.placementGroup(request.placementGroup())
-                    .call(request, LeaderRouter.FOREVER)
+            group = request.placementGroup();
+            routing.placementGroup(group)
+                    .call(this, LeaderRouter.FOREVER)
                     .whenComplete((reply, failure) -> answered(used, reply, failure));
+        }
+
+        @Override
+        public Opcode opcode() {
+            return request.opcode();
+        }
+
+        @Override
+        public ByteBuf encode() {
+            return request.encode();
+        }
+
+        @Override
+        public void leftUnsettled() {
+            request.leftUnsettled();
+        }
+
+        @Override
+        public Optional<MirachException> abandoned() {
+            Optional<MirachException> why = request.abandoned();
+            return why.isPresent() || request.placementGroup().equals(group)
+                    ? why
+                    : Optional.of(
+                            new MirachException(ErrorCode.WRONG_PG, "the slot has left " + group));
         }
 
         private void answered(ClusterImage used, ByteBuf reply, Throwable failure) {
@@ -165,7 +210,27 @@ final class VolumeCalls {
                         againIn(0);
                     }
                 }
-                case WRONG_PG, STALE_MAP, UNKNOWN_LAYER -> {
+                case WRONG_PG -> {
+                    map.refresh();
+                    int round =
+                            rounds < CUTOVER_ROUNDS
+                                    ? Math.min(rounds, CUTOVER_BACKOFF_ROUND)
+                                    : rounds;
+                    rounds++;
+                    againIn(
+                            request.placementGroup().equals(group)
+                                    ? config.backoffNanos(round, Scheduler.random().nextDouble())
+                                    : 0);
+                }
+                case MALFORMED -> {
+                    if (request.wasOfLevel6()) {
+                        namesSlots = false;
+                        againIn(0);
+                    } else {
+                        result.completeExceptionally(e);
+                    }
+                }
+                case STALE_MAP, UNKNOWN_LAYER -> {
                     map.refresh();
                     againIn(map.image().version() != used.version() ? 0 : pauseNanos());
                     rounds++;

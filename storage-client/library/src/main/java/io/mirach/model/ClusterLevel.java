@@ -58,6 +58,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a backup policy can expire the backups of deleted volumes. */
     public static final int DELETED_VOLUMES = 6;
 
+    /** From this level on slots move between placement groups, and groups and pools can go. */
+    public static final int MOVES = 6;
+
     /** From this level on a cluster can have alert targets. */
     public static final int ALERTS = 6;
 

@@ -4,7 +4,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Where placement groups lie. A group, and so a volume with its clones, is in one pool for life.
+ * Where placement groups lie. A group is in one pool for life, and a volume is in one with its
+ * clones.
  *
  * @param deviceClass of the disks that hold its replicas
  * @param replicas 3 or 5

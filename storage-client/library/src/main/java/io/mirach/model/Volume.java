@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
@@ -210,6 +209,11 @@ public record Volume(
         return with(head, tree, sealing);
     }
 
+    /** In other placement groups. */
+    public Volume withSlots(List<PlacementGroupId> next) {
+        return edited(draft -> draft.slots = next);
+    }
+
     /** Under another name. */
     public Volume named(String newName) {
         return edited(draft -> draft.name = newName);
@@ -248,6 +252,7 @@ public record Volume(
     /** All of a volume that can change. */
     private static final class Draft {
         private String name;
+        private List<PlacementGroupId> slots;
         private long sizeBytes;
         private LayerId head;
         private State state;
@@ -262,6 +267,7 @@ public record Volume(
     private Volume edited(Consumer<Draft> change) {
         Draft draft = new Draft();
         draft.name = name;
+        draft.slots = slots;
         draft.sizeBytes = sizeBytes;
         draft.head = head;
         draft.state = state;
@@ -277,7 +283,7 @@ public record Volume(
                 draft.name,
                 draft.sizeBytes,
                 extentBytes,
-                slots,
+                draft.slots,
                 draft.head,
                 draft.state,
                 createdAtMs,
@@ -394,15 +400,7 @@ public record Volume(
 
     /** The placement groups that hold a part of a range. */
     public Set<PlacementGroupId> placementGroupsOf(BlockRange range) {
-        long blocksPerExtent = extentBytes / Block.BYTES;
-        long firstExtent = range.firstBlock() / blocksPerExtent;
-        long lastExtent = (range.endBlock() - 1) / blocksPerExtent;
-        long count = Math.min(Slot.COUNT, lastExtent - firstExtent + 1);
-        Set<PlacementGroupId> groups = new TreeSet<>();
-        for (long i = 0; i < count; i++) {
-            groups.add(placementGroupOfExtent(firstExtent + i));
-        }
-        return groups;
+        return SlotBits.byGroup(slots, extentBytes, range).keySet();
     }
 
     public PlacementGroupId placementGroupOfExtent(long extentIndex) {

@@ -97,6 +97,12 @@ public enum Opcode {
     META_REMAINS(91, Permission.REPLICATE),
     /** The volumes and snapshots of a placement group that the receiver leads. */
     LIST_VOLUMES(92, Permission.REPLICATE),
+    /** What the source of a move holds of its slots; from the target's leader. */
+    READ_MOVING_SLOTS(93, Permission.REPLICATE),
+    /** Has a group's leader work on a move, and tell how far it is. */
+    TEND_MOVE(94, Permission.REPLICATE),
+    /** How much the slots of a group hold, by family. */
+    SURVEY_SLOTS(95, Permission.REPLICATE),
     /** What the receiver has served since it was last asked. */
     REPORT_LOAD(100, Permission.REPLICATE),
     /** The samples of the last hour that the sender lacks; to a member of the meta group. */

@@ -31,6 +31,7 @@ import io.mirach.server.admin.node.DiskAdmin;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.admin.node.RecoveryAdmin;
 import io.mirach.server.admin.node.ScrubAdmin;
+import io.mirach.server.admin.pool.MoveAdmin;
 import io.mirach.server.admin.pool.PoolAdmin;
 import io.mirach.server.admin.volume.CloneAdmin;
 import io.mirach.server.admin.volume.Creations;
@@ -112,7 +113,10 @@ public final class ClusterAdmin {
                 new ConcurrentHashMap<>(),
                 new RecentCounts(() -> TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime())),
                 new Dispatch(parts.meta(), parts.map(), parts.clock()),
-                new NewSlots(parts.map()::image, parts.observations()));
+                new NewSlots(
+                        parts.map()::image,
+                        () -> parts.meta().state().moves().retirement(),
+                        parts.observations()));
     }
 
     private ClusterAdmin(
@@ -144,7 +148,10 @@ public final class ClusterAdmin {
                 new ConcurrentHashMap<>(),
                 counts,
                 dispatch,
-                new NewSlots(parts.map()::image, parts.observations()));
+                new NewSlots(
+                        parts.map()::image,
+                        () -> parts.meta().state().moves().retirement(),
+                        parts.observations()));
     }
 
     /** The cluster as this node knows it. */
@@ -213,6 +220,11 @@ public final class ClusterAdmin {
 
     PoolAdmin poolAdmin() {
         return new PoolAdmin(leader, parts.observations(), parts.outlook());
+    }
+
+    MoveAdmin moveAdmin() {
+        return new MoveAdmin(
+                leader, poolAdmin(), parts.survey(), parts.outlook().moveNotes(), parts.clock());
     }
 
     AlertAdmin alertAdmin() {

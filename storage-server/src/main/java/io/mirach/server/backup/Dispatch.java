@@ -66,7 +66,7 @@ public final class Dispatch {
                 state.backups(),
                 image,
                 clock.time(),
-                RecoveryHold.of(image, state.recovery()),
+                RecoveryHold.of(image, state.recovery(), state.moves()),
                 state.level().inForce());
     }
 

@@ -94,6 +94,10 @@ final class AnsweredWrites {
         }
     }
 
+    synchronized long appliedIndex() {
+        return appliedIndex;
+    }
+
     /** Readers find everything up to this entry. */
     synchronized void applied(long index) {
         appliedIndex = index;

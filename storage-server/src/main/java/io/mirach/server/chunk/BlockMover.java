@@ -164,17 +164,29 @@ final class BlockMover {
             all++;
             hidden += has(upper, bit) ? 1 : 0;
         }
-        if (hidden == all && all >= RANGE_DELETE_MIN_BLOCKS) {
-            batch.deleteBlocks(pair.lower(), extent * size, (extent + 1) * size);
-            batch.mergedAway(all);
-            lower.setAbsent(0, size, logIndex);
-            changed(pair.lower(), extent);
+        if (hidden == all) {
+            clear(pair.lower(), extent, size);
         } else if (hidden > 0) {
             for (int bit = next(lower, 0); bit < size; bit = next(lower, bit + 1)) {
                 if (has(upper, bit)) {
                     delete(pair.lower(), extent, lower, bit);
                 }
             }
+        }
+    }
+
+    /** Deletes all that a layer has of an extent. */
+    void clear(LayerId layer, long extent, int size) {
+        ExtentRecord record = extents.get(layer, extent, size);
+        int held = record.present().cardinality() + record.zero().cardinality();
+        if (held >= RANGE_DELETE_MIN_BLOCKS) {
+            batch.deleteBlocks(layer, extent * size, (extent + 1) * size);
+            batch.mergedAway(held);
+            record.setAbsent(0, size, logIndex);
+            changed(layer, extent);
+        }
+        for (int bit = next(record, 0); bit < size; bit = next(record, bit + 1)) {
+            delete(layer, extent, record, bit);
         }
     }
 

@@ -142,6 +142,55 @@ final class BlockWriter {
         store(to, block, value);
     }
 
+    /**
+     * Sets blocks of a version whose slot arrives. Its layers without a name have none of them.
+     *
+     * @return the index behind the data that was taken
+     */
+    int put(Delta delta, MovePage.Piece piece, ByteBuf data, int firstIndex, DataPlace place) {
+        LayerId layer = delta.layers().get(0);
+        long extent = piece.at().block() / delta.blocksPerExtent();
+        ExtentRecord record = extents.get(layer, extent, delta.blocksPerExtent());
+        int index = firstIndex;
+        for (int i = 0; i < piece.kinds().length; i++) {
+            long block = piece.at().block() + i;
+            int bit = (int) (block % delta.blocksPerExtent());
+            switch (piece.kinds()[i]) {
+                case MovePage.DATA -> {
+                    keep(
+                            layer,
+                            block,
+                            new Pending(data, index, piece.crcs()[i], false, place),
+                            record,
+                            bit);
+                    index += Block.BYTES;
+                }
+                case MovePage.LOST -> {
+                    keep(
+                            layer,
+                            block,
+                            new Pending(patchable(), 0, Checksum.ZERO_BLOCK, true, DataPlace.NONE),
+                            record,
+                            bit);
+                    damageListener.damaged(groupId, layer, block, "was lost before its slot moved");
+                }
+                case MovePage.ZERO -> {
+                    batch.putZeroMarker(layer, block);
+                    record.setZero(bit, logIndex);
+                }
+                default -> {
+                    if (record.isPresent(bit) || record.isZero(bit)) {
+                        batch.deleteBlock(layer, block);
+                    }
+                    record.setAbsent(bit, logIndex);
+                }
+            }
+        }
+        extents.changed(layer, extent);
+        batch.changesSealed(extent);
+        return index;
+    }
+
     private void store(LayerId layer, long block, Pending value) {
         if (value.damaged()) {
             batch.putDamagedBlock(layer, block, value.crc(), value.data(), value.index());
@@ -296,21 +345,24 @@ final class BlockWriter {
         int blocksPerExtent = volume.volume().blocksPerExtent();
         long extent = block / blocksPerExtent;
         int bit = (int) (block % blocksPerExtent);
-        ExtentRecord record = extents.get(head, extent, blocksPerExtent);
+        keep(head, block, value, extents.get(head, extent, blocksPerExtent), bit);
+        extents.changedHead(head, extent);
+    }
+
+    private void keep(LayerId layer, long block, Pending value, ExtentRecord record, int bit) {
         if (value.place().isKnown()) {
             LoggedBlock place =
                     new LoggedBlock(
                             value.crc(),
                             value.place().segment(),
                             value.place().offsetOf(value.index()));
-            batch.putLoggedBlock(head, block, place, record.isPresent(bit) || record.isZero(bit));
-            batch.refreshCached(head, block, place, value.data(), value.index());
-            pending.put(new BlockAddress(head, block), value);
+            batch.putLoggedBlock(layer, block, place, record.isPresent(bit) || record.isZero(bit));
+            batch.refreshCached(layer, block, place, value.data(), value.index());
+            pending.put(new BlockAddress(layer, block), value);
         } else {
-            store(head, block, value);
+            store(layer, block, value);
         }
         record.setPresent(bit, logIndex);
-        extents.changedHead(head, extent);
     }
 
     /**

@@ -22,6 +22,8 @@ sealed interface ChunkCommand {
 
         ErrorCode takeDigest(DigestOrder order);
 
+        ErrorCode moveSlots(SlotCommand command);
+
         TableChanges tables();
 
         LayerChanges layers();
@@ -191,6 +193,13 @@ sealed interface ChunkCommand {
         @Override
         public ErrorCode apply(Target to) {
             return to.layers().copyParents(this);
+        }
+    }
+
+    record OfSlots(SlotCommand command) implements ChunkCommand {
+        @Override
+        public ErrorCode apply(Target to) {
+            return to.moveSlots(command);
         }
     }
 }

@@ -8,6 +8,7 @@ import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.ZeroRequest;
@@ -47,12 +48,13 @@ import java.util.UUID;
  * 21 roll back:   as 6, base of the new head
  * 30 resize volume: u64 volume, u64 version, u64 size bytes
  * 31 take digest of a piece: as 8, u32 series, u64 first extent, u32 blocks; level 4
+ * 40 to 48: see {@link SlotCommandCodec}; level 6
  * base:     u64 snapshot or 0 for none, u64 first layer after the rollback
  * identity: u64 volume, u64 epoch, u8 slot, u64 sequence, u64 lowest unacknowledged, u64 head
  * </pre>
  */
 public final class ChunkCommandCodec {
-    private static final int VERSION = 1;
+    static final int VERSION = 1;
     private static final int WRITE = 1;
     private static final int ZERO = 2;
     private static final int OPEN_VOLUME = 3;
@@ -105,6 +107,9 @@ public final class ChunkCommandCodec {
 
     /** Fails with IllegalArgumentException if the order names a slot that there is not. */
     public static ByteBuf encode(GroupOrder order, ByteBufAllocator allocator) {
+        if (order instanceof SlotOrder slots) {
+            return SlotCommandCodec.encode(slots);
+        }
         long slotBits = order instanceof GroupOrder.OpenVolume open ? slotBits(open.slots()) : 0;
         ByteBuf out = allocator.directBuffer(64).writeByte(VERSION);
         if (order instanceof GroupOrder.OpenVolume open) {
@@ -282,7 +287,7 @@ public final class ChunkCommandCodec {
             case RESIZE_VOLUME ->
                     new ChunkCommand.ResizeVolume(
                             new VolumeId(in.readLong()), in.readLong(), in.readLong());
-            default -> throw new NewerFormatException("log command of type " + type);
+            default -> new ChunkCommand.OfSlots(SlotCommandCodec.decode(type, in));
         };
     }
 

@@ -51,7 +51,8 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private volatile ChunkStore store;
     // What readers check against: the newest entry that is applied.
     private volatile GroupTables tables;
-    // The tables of an entry that cuts a clone's tie, while it is committed; else null.
+    // The tables of an entry that cuts a clone's tie or takes slots away, while it is committed;
+    // else null.
     private volatile GroupTables cutting;
     private volatile AnsweredWrites answered;
     // Confined to whoever applies.
@@ -59,6 +60,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private WindowCache windows;
     private TableChanges changes;
     private LayerChanges layers;
+    private SlotChanges slots;
     // Held by whoever applies, also a repair.
     private final Object applyLock = new Object();
     // Copies from replicas that are ahead. Under applyLock.
@@ -106,7 +108,9 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         ExtentCache extents = new ExtentCache(current, current.cacheCapacity(EXTENTS_KEPT));
         blocks = new BlockWriter(groupId, current, extents, damageListener);
         changes = new TableChanges(blocks, new TailCut(current, blocks), windows, tables);
-        layers = new LayerChanges(changes, blocks, new BlockMover(blocks, extents));
+        BlockMover mover = new BlockMover(blocks, extents);
+        layers = new LayerChanges(changes, blocks, mover);
+        slots = new SlotChanges(changes, blocks, mover, windows);
     }
 
     public UUID groupId() {
@@ -215,16 +219,17 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
                 blocks.begin(batch, position.index());
                 changes.begin(batch);
                 layers.begin(batch, position.index());
+                slots.begin(batch, position.index());
                 var places = new DataPlace.Finder(store, logged.place(), logged.commands());
                 int first = replies.size();
-                new EntryTarget(places, blocks, windows, changes, layers, digestsOrdered)
+                new EntryTarget(places, blocks, windows, changes, layers, slots, digestsOrdered)
                         .apply(each.commands(), replies);
                 answered.verify(position.index(), replies.subList(first, replies.size()));
                 batch.endEntry(position.index());
             }
             blocks.end();
             windows.flushTo(batch);
-            if (layers.hasCutATie()) {
+            if (layers.hasCutATie() || slots.hasTakenAway()) {
                 cutting = changes.tables();
             }
             batch.commit(position);
@@ -406,6 +411,11 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     /** The state as it is now, for another replica; for any thread. */
     public StateExport export() {
         return store.export();
+    }
+
+    /** An entry whose changes the store and {@link #tables} both show; for any thread. */
+    public long visibleIndex() {
+        return answered.appliedIndex();
     }
 
     public GroupTables tables() {

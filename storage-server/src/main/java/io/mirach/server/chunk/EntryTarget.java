@@ -20,6 +20,7 @@ final class EntryTarget implements ChunkCommand.Target {
     private final WindowCache windows;
     private final TableChanges changes;
     private final LayerChanges layers;
+    private final SlotChanges slots;
     private final List<DigestOrder> digestsOrdered;
     // The one that is applied.
     private int command;
@@ -30,12 +31,14 @@ final class EntryTarget implements ChunkCommand.Target {
             WindowCache windows,
             TableChanges changes,
             LayerChanges layers,
+            SlotChanges slots,
             List<DigestOrder> digestsOrdered) {
         this.places = places;
         this.blocks = blocks;
         this.windows = windows;
         this.changes = changes;
         this.layers = layers;
+        this.slots = slots;
         this.digestsOrdered = digestsOrdered;
     }
 
@@ -70,6 +73,11 @@ final class EntryTarget implements ChunkCommand.Target {
         digestsOrdered.removeIf(order::replaces);
         digestsOrdered.add(order);
         return ErrorCode.OK;
+    }
+
+    @Override
+    public ErrorCode moveSlots(SlotCommand slotCommand) {
+        return slots.apply(slotCommand, this, data -> places.of(command, data));
     }
 
     @Override

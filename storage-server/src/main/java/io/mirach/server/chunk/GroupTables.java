@@ -18,14 +18,17 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /**
  * The volumes, layers, snapshots and admissions of a placement group at one log position.
@@ -35,8 +38,12 @@ import org.pcollections.TreePMap;
 public final class GroupTables {
     private final PMap<VolumeId, VolumeState> volumes;
     private final LayerIndexes indexes;
+    // The few volumes whose phase holds layers.
+    private final TreePSet<VolumeId> holding;
 
-    private GroupTables(PMap<VolumeId, VolumeState> volumes, LayerIndexes indexes) {
+    private GroupTables(
+            PMap<VolumeId, VolumeState> volumes, LayerIndexes indexes, TreePSet<VolumeId> holding) {
+        this.holding = holding;
         this.volumes = volumes;
         this.indexes = indexes;
     }
@@ -47,7 +54,10 @@ public final class GroupTables {
         Map<VolumeId, List<SnapshotRecord>> snapshots =
                 stored.snapshots().stream().collect(Collectors.groupingBy(SnapshotRecord::volume));
         GroupTables tables =
-                new GroupTables(TreePMap.<VolumeId, VolumeState>empty(), LayerIndexes.EMPTY);
+                new GroupTables(
+                        TreePMap.<VolumeId, VolumeState>empty(),
+                        LayerIndexes.EMPTY,
+                        TreePSet.empty());
         for (VolumeRecord volume : stored.volumes()) {
             VolumeId id = volume.volume();
             Map<Long, LayerId> named =
@@ -155,7 +165,7 @@ public final class GroupTables {
     /**
      * The layers that nobody can ask for any more, or with which something is under way; ascending.
      */
-    List<LayerId> unsettled() {
+    public List<LayerId> unsettled() {
         List<LayerId> layers = new ArrayList<>();
         indexes.unsettled().forEach((layer, volume) -> layers.add(new LayerId(layer)));
         return layers;
@@ -198,7 +208,7 @@ public final class GroupTables {
     }
 
     /** The layers that belong to a volume, without its parents'. */
-    List<LayerId> layersOf(VolumeId volume) {
+    public List<LayerId> layersOf(VolumeId volume) {
         return own(volume).all().map(LayerRecord::layer).toList();
     }
 
@@ -218,13 +228,44 @@ public final class GroupTables {
     }
 
     /** A volume, its clones, and theirs. */
-    Set<VolumeId> descent(VolumeId volume) {
-        Set<VolumeId> all = new HashSet<>(Set.of(volume));
+    public NavigableSet<VolumeId> descent(VolumeId volume) {
+        NavigableSet<VolumeId> all = new TreeSet<>(Set.of(volume));
         Deque<VolumeId> left = new ArrayDeque<>(all);
         while (!left.isEmpty()) {
             clonesOf(left.remove()).filter(all::add).forEach(left::add);
         }
         return all;
+    }
+
+    /** The volumes that rest on no other. */
+    public Stream<VolumeId> roots() {
+        return volumes.keySet().stream().filter(volume -> parentOf(volume).isEmpty());
+    }
+
+    private Optional<VolumeId> parentOf(VolumeId volume) {
+        return Arrays.stream(own(volume).foreignParents())
+                .mapToObj(LayerId::new)
+                .flatMap(layer -> ownerOf(layer).stream())
+                .map(state -> state.volume().volume())
+                .findFirst();
+    }
+
+    /** The slots that a volume or any of its clones is served in. */
+    public long servedIn(VolumeId volume) {
+        return descent(volume).stream()
+                .mapToLong(each -> volumes.get(each).volume().slotBits())
+                .reduce(0, (one, other) -> one | other);
+    }
+
+    /** See {@link SlotState.Phase#holdsLayers}. */
+    Set<VolumeId> holdingLayers() {
+        return holding;
+    }
+
+    /** Whether a move keeps a volume's layers from being merged or flattened. */
+    public boolean isHeld(VolumeId volume) {
+        return !holding.isEmpty()
+                && (holding.contains(volume) || parentOf(volume).filter(this::isHeld).isPresent());
     }
 
     /** With another snapshot of a volume that is known. */
@@ -291,7 +332,8 @@ public final class GroupTables {
     GroupTables without(VolumeId volume) {
         return new GroupTables(
                 volumes.minus(volume),
-                indexes.changed(volume, own(volume), VolumeLayers.none(volume)));
+                indexes.changed(volume, own(volume), VolumeLayers.none(volume)),
+                holding.minus(volume));
     }
 
     /** The volumes whose heads' chains go through a layer. */
@@ -303,7 +345,13 @@ public final class GroupTables {
 
     /** With a state whose layers are as they were. */
     private GroupTables put(VolumeState state) {
-        return new GroupTables(volumes.plus(state.volume().volume(), state), indexes);
+        VolumeId id = state.volume().volume();
+        return new GroupTables(
+                volumes.plus(id, state),
+                indexes,
+                state.volume().slots().phase().holdsLayers()
+                        ? holding.plus(id)
+                        : holding.minus(id));
     }
 
     private GroupTables edited(VolumeId volume, UnaryOperator<VolumeLayers> change) {
@@ -311,7 +359,8 @@ public final class GroupTables {
         VolumeLayers after = change.apply(state.layers());
         return new GroupTables(
                 volumes.plus(volume, state.with(after)),
-                indexes.changed(volume, state.layers(), after));
+                indexes.changed(volume, state.layers(), after),
+                holding);
     }
 
     private GroupTables withChains(Collection<VolumeId> outdated) {

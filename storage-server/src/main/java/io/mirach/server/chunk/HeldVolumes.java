@@ -1,10 +1,12 @@
 package io.mirach.server.chunk;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.LayerId;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.server.metadata.HeldVolume;
+import io.mirach.server.store.format.SlotState;
 import io.mirach.server.store.format.VolumeRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +31,15 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
     /**
      * @param slotBits one bit for each slot that the group serves
      */
-    public record Entry(VolumeId volume, long slotBits, HeldVolume held) {}
+    public record Entry(
+            VolumeId volume,
+            long slotBits,
+            HeldVolume held,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SlotState> moved) {
+        public SlotState slots() {
+            return moved.orElse(SlotState.NEVER_MOVED);
+        }
+    }
 
     public static HeldVolumes of(GroupTables tables, long after) {
         List<Entry> page = new ArrayList<>();
@@ -40,7 +50,13 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
             }
             if (state.volume().volume().value() > after) {
                 HeldVolume held = held(tables, state);
-                page.add(new Entry(state.volume().volume(), state.volume().slotBits(), held));
+                page.add(
+                        new Entry(
+                                state.volume().volume(),
+                                state.volume().slotBits(),
+                                held,
+                                Optional.of(state.volume().slots())
+                                        .filter(slots -> slots.version() != 0)));
                 layers += held.restsOn().size();
             }
         }

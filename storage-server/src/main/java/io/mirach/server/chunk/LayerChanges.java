@@ -102,6 +102,7 @@ final class LayerChanges {
         return tables.layer(lower)
                 .filter(tables::isUnwanted)
                 .filter(layer -> tables.childrenOf(lower).equals(List.of(upper)))
+                .filter(layer -> !tables.isHeld(tables.layer(upper).orElseThrow().volume()))
                 .map(
                         layer ->
                                 new BlockMover.Pair(
@@ -157,7 +158,7 @@ final class LayerChanges {
         LayerWork work = new LayerWork(Kind.FLATTEN, order.fromBlock());
         Optional<LayerRecord> found =
                 tables.layer(order.layer()).filter(layer -> layer.work().equals(Optional.of(work)));
-        if (found.isEmpty()) {
+        if (found.isEmpty() || tables.isHeld(found.get().volume())) {
             return ErrorCode.CONFLICT;
         }
         LayerRecord layer = found.get();

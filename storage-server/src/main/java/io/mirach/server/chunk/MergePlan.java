@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Says what a placement group's leader logs next, so that the layers that no snapshot names any
@@ -112,7 +113,7 @@ public final class MergePlan {
      */
     public Optional<Step> next(GroupTables tables, ChunkStore store, boolean hasRoom, LayerId id) {
         Optional<LayerRecord> known = tables.layer(id);
-        if (known.isEmpty()) {
+        if (known.isEmpty() || isHeld(tables, known.get())) {
             return Optional.empty();
         }
         LayerRecord layer = known.get();
@@ -144,6 +145,16 @@ public final class MergePlan {
             return Optional.of(drop(look));
         }
         return merge(layer, child, look, hasRoom);
+    }
+
+    /** Whether a layer waits for a move. */
+    public static boolean isHeld(GroupTables tables, LayerRecord layer) {
+        return !tables.holdingLayers().isEmpty()
+                && Stream.concat(
+                                Stream.of(layer),
+                                tables.childrenOf(layer.layer()).stream()
+                                        .flatMap(child -> tables.layer(child).stream()))
+                        .anyMatch(each -> tables.isHeld(each.volume()));
     }
 
     private Look look(LayerRecord layer, LayerRecord child) {

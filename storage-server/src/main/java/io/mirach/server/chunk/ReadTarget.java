@@ -5,6 +5,7 @@ import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.store.format.VolumeRecord;
 import java.util.List;
 import java.util.Optional;
 
@@ -42,6 +43,16 @@ public record ReadTarget(
                 state);
     }
 
+    /**
+     * Comes before all other checks: a group that slots have left is not told of later fences or
+     * sizes.
+     */
+    void checkSlots(VolumeState state, long slotBits) {
+        if (state.volume().slots().version() != 0 && !state.volume().servesAll(slotBits)) {
+            require(ErrorCode.WRONG_PG, state);
+        }
+    }
+
     /** Fails if it ends before. */
     void checkEnd(VolumeState state, long endBlock) {
         if (epoch.isPresent()) {
@@ -52,10 +63,18 @@ public record ReadTarget(
     /**
      * Whether a chain still leads to what was to be read, now that it is read. If not, the reader
      * may have been fenced and have read what its successor wrote; or a layer was merged with a
-     * newer one, whose blocks a reader of the older one must not see.
+     * newer one, whose blocks a reader of the older one must not see. Or the slot has left, and its
+     * blocks are being deleted.
+     *
+     * @param before the volume as it was when the read was allowed
      */
-    boolean isStill(List<LayerId> chain, GroupTables tables) {
+    boolean isStill(VolumeRecord before, List<LayerId> chain, GroupTables tables) {
         return tables.volume(volume)
+                .filter(
+                        state ->
+                                state.volume().slotBits() == before.slotBits()
+                                        && state.volume().slots().version()
+                                                == before.slots().version())
                 .filter(state -> epoch.isEmpty() || state.checkReader(epoch.get()) == ErrorCode.OK)
                 .filter(state -> chain.equals(currentChain(tables, state)))
                 .isPresent();

@@ -2,12 +2,14 @@ package io.mirach.server.chunk;
 
 import io.mirach.model.BlockRange;
 import io.mirach.model.LayerId;
+import io.mirach.model.SlotBits;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.read.AllocatedRuns;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -21,12 +23,14 @@ public record StatusRead(ReadTarget target, BlockStatusRequest request)
         long token = TargetRead.copyToken(machine);
         GroupTables tables = machine.tables();
         VolumeState state = target.state(tables);
+        // Who names no slots may not know that some have left.
+        target.checkSlots(state, request.slotBits().orElse(SlotBits.ALL));
         List<LayerId> chain = target.chain(tables, state);
         List<LayerId> baseChain = baseChain(tables);
         target.checkEnd(state, request.range().endBlock());
         BlockStatusReply reply = find(machine.store(), state, chain, baseChain);
         GroupTables now = machine.tablesAfterRead();
-        return target.isStill(chain, now)
+        return target.isStill(state.volume(), chain, now)
                         && baseChain(now).equals(baseChain)
                         && !TargetRead.wasCopiedTo(machine, token)
                 ? Optional.of(reply)
@@ -49,7 +53,28 @@ public record StatusRead(ReadTarget target, BlockStatusRequest request)
                 request.base().isEmpty()
                         ? store.allocated(chain, blocksPerExtent, range, maxRuns)
                         : store.held(apart(chain, baseChain), blocksPerExtent, range, maxRuns);
-        return new BlockStatusReply(runs.coveredEndBlock(), runs.runs());
+        BlockStatusReply all = new BlockStatusReply(runs.coveredEndBlock(), runs.runs());
+        return state.volume().slots().version() == 0
+                ? all
+                : ofNamedSlots(all, blocksPerExtent, maxRuns);
+    }
+
+    /** The layers may also hold slots that are arriving, or have left. */
+    private BlockStatusReply ofNamedSlots(BlockStatusReply all, int blocksPerExtent, int maxRuns) {
+        List<BlockRange> named = new ArrayList<>();
+        for (BlockRange run : all.allocated()) {
+            for (long from = run.firstBlock(), end; from < run.endBlock(); from = end) {
+                long extent = from / blocksPerExtent;
+                end = Math.min(run.endBlock(), (extent + 1) * blocksPerExtent);
+                if ((request.slotBits().orElse(SlotBits.ALL) & SlotBits.ofExtent(extent)) != 0) {
+                    named.add(new BlockRange(from, end - from));
+                }
+            }
+        }
+        return BlockStatusReply.merge(
+                request.range(),
+                maxRuns,
+                List.of(new BlockStatusReply(all.coveredEndBlock(), named)));
     }
 
     /**

@@ -8,6 +8,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.LayerRecord;
+import io.mirach.server.store.format.SlotState;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import java.util.HashSet;
@@ -58,16 +59,18 @@ final class TableChanges {
                         order.extentBytes(),
                         order.sizeBytes(),
                         order.slotBits(),
-                        0);
+                        0,
+                        SlotState.NEVER_MOVED);
         Optional<LayerRecord> head = tables.layer(order.head());
         Optional<VolumeState> known = tables.volume(order.volume());
         if (known.isPresent()) {
             VolumeRecord existing = known.get().volume();
             // A late copy may name a layer that was sealed since, and merged with another; and the
-            // size before a later one.
-            if (!existing.withHead(order.head())
-                            .withSize(volume.sizeBytes(), volume.sizeVersion())
-                            .equals(volume)
+            // size or the slots before later ones.
+            boolean hasSlots =
+                    existing.slots().version() != 0 || existing.slotBits() == order.slotBits();
+            if (!hasSlots
+                    || existing.extentBytes() != order.extentBytes()
                     || !isOwnOrGone(order.head(), order.volume())) {
                 return ErrorCode.CONFLICT;
             }
@@ -80,12 +83,32 @@ final class TableChanges {
         if (parent.isEmpty() && order.parent().isPresent()) {
             return ErrorCode.UNKNOWN_LAYER;
         }
+        add(
+                parent.flatMap(tables::layer)
+                        .flatMap(layer -> tables.volume(layer.volume()))
+                        .map(VolumeState::volume)
+                        .filter(owner -> owner.slots().version() != 0)
+                        // The order may be from before a cutover, or from after it.
+                        .map(
+                                owner ->
+                                        volume.withSlots(
+                                                owner.slotBits(),
+                                                SlotState.of(
+                                                        owner.slots().version(),
+                                                        SlotState.Phase.SETTLED,
+                                                        0)))
+                        .orElse(volume),
+                parent);
+        return ErrorCode.OK;
+    }
+
+    /** Adds a volume with an empty head. */
+    void add(VolumeRecord volume, Optional<LayerId> parent) {
         LayerRecord layer =
-                new LayerRecord(order.head(), order.volume(), parent, false, Optional.empty());
+                new LayerRecord(volume.head(), volume.volume(), parent, false, Optional.empty());
         batch.putVolume(volume);
         batch.putLayer(layer);
         tables = tables.with(volume, layer);
-        return ErrorCode.OK;
     }
 
     /** Answers VOLUME_NOT_READY while more has to be taken away than one entry may. */

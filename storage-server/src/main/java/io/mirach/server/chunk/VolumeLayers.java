@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -130,6 +131,12 @@ final class VolumeLayers {
     Optional<LayerId> holderOf(long snapshot) {
         int at = Arrays.binarySearch(snapshots, snapshot);
         return at < 0 ? Optional.empty() : Optional.of(new LayerId(holders[at]));
+    }
+
+    OptionalLong firstSnapshotFrom(long least) {
+        int found = Arrays.binarySearch(snapshots, least);
+        int at = found < 0 ? -found - 1 : found;
+        return at < snapshots.length ? OptionalLong.of(snapshots[at]) : OptionalLong.empty();
     }
 
     LongStream snapshotsOf(LayerId layer) {

@@ -53,6 +53,13 @@ final class WindowCache {
         changed.add(key);
     }
 
+    /** Replaces a window by that of the slot's former group. */
+    void put(SlotCommand.Window moved) {
+        WindowKey key = new WindowKey(moved.volume(), moved.epoch(), moved.slot());
+        windows.put(key, moved.writes());
+        changed.add(key);
+    }
+
     static boolean isSameWindow(WriteIdentity one, WriteIdentity other) {
         return WindowKey.of(one).equals(WindowKey.of(other));
     }

@@ -4,8 +4,10 @@ import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.protocol.Opcode;
@@ -26,7 +28,9 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -39,14 +43,19 @@ public final class BlockQueries {
     private static final Duration PEEK_TIMEOUT = Duration.ofSeconds(2);
 
     private final ClusterRouting routing;
+    private final IntSupplier level;
 
-    public BlockQueries(ClusterRouting routing) {
+    /**
+     * @param level that is in force, or being raised to
+     */
+    public BlockQueries(ClusterRouting routing, IntSupplier level) {
         this.routing = routing;
+        this.level = level;
     }
 
     /**
-     * The changes in a range, or in the beginning of it. Fails with STALE_LAYER or UNKNOWN_LAYER if
-     * the map that the volume is from is too old.
+     * The changes in a range, or in the beginning of it. Fails with STALE_LAYER, UNKNOWN_LAYER or
+     * WRONG_PG if the map that the volume is from is too old.
      *
      * @param to a snapshot; empty for the head
      * @param range not beyond the end of {@code to}
@@ -59,29 +68,64 @@ public final class BlockQueries {
         long end = isBehind ? range.endBlock() : Math.min(range.endBlock(), fromEnd);
         BlockRange asked = new BlockRange(range.firstBlock(), end - range.firstBlock());
         LayerId version = to.map(s -> new LayerId(s.id())).orElse(volume.head());
+        return gather(
+                volume.slots(),
+                volume.extentBytes(),
+                new BlockStatusRequest(
+                        volume.slots().get(0),
+                        volume.id(),
+                        Optional.empty(),
+                        version,
+                        asked,
+                        maxRuns,
+                        to.isEmpty() && volume.strictReads(),
+                        isBehind ? Optional.empty() : Optional.of(new LayerId(from.id())),
+                        OptionalLong.empty()));
+    }
+
+    /** Puts a request to all groups that hold a part of its range, whichever it names. */
+    public CompletableFuture<BlockStatusReply> gather(
+            List<PlacementGroupId> slots, int extentBytes, BlockStatusRequest all) {
+        boolean namesSlots = level.getAsInt() >= ClusterLevel.MOVES;
         List<CompletableFuture<BlockStatusReply>> answers = new ArrayList<>();
-        for (PlacementGroupId group : volume.placementGroupsOf(asked)) {
-            answers.add(
-                    ask(
-                            new BlockStatusRequest(
-                                    group,
-                                    volume.id(),
-                                    Optional.empty(),
-                                    version,
-                                    asked,
-                                    maxRuns,
-                                    to.isEmpty() && volume.strictReads(),
-                                    isBehind
-                                            ? Optional.empty()
-                                            : Optional.of(new LayerId(from.id())))));
-        }
+        SlotBits.byGroup(slots, extentBytes, all.range())
+                .forEach(
+                        (group, bits) ->
+                                answers.add(
+                                        ask(
+                                                new BlockStatusRequest(
+                                                        group,
+                                                        all.volume(),
+                                                        all.epoch(),
+                                                        all.layer(),
+                                                        all.range(),
+                                                        all.maxRuns(),
+                                                        all.strict(),
+                                                        all.base(),
+                                                        namesSlots
+                                                                ? OptionalLong.of(bits)
+                                                                : OptionalLong.empty()))));
         return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
                         done ->
                                 BlockStatusReply.merge(
-                                        asked,
-                                        maxRuns,
+                                        all.range(),
+                                        all.maxRuns(),
                                         answers.stream().map(Scheduler::join).toList()));
+    }
+
+    /**
+     * Passes a read on to its group's leader; from level 6 on. The caller owns the reply's body.
+     */
+    public CompletableFuture<ByteBuf> relay(ReadRequest request) {
+        return routing.placementGroup(request.placementGroup())
+                .call(
+                        new Query(
+                                Opcode.READ,
+                                () ->
+                                        ReadRequestCodec.encode(
+                                                request, true, ByteBufAllocator.DEFAULT)),
+                        TIMEOUT);
     }
 
     /**

@@ -3,7 +3,9 @@ package io.mirach.server.cluster;
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
+import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.server.chunk.AddressedOrder;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Gives orders to placement groups' leaders, whoever they are. Thread-safe; never blocks. */
 public final class GroupOrders {
@@ -27,26 +30,33 @@ public final class GroupOrders {
 
     /** Completes once the order is applied at the leader. It may be logged more than once. */
     public CompletableFuture<Void> log(GroupOrder order) {
-        return log(new AddressedOrder(order, Optional.empty()));
+        return log(new AddressedOrder(order, Optional.empty()), () -> true);
     }
 
     /** Likewise, but fails with CONFLICT if a recovery has replaced that Raft group. */
     public CompletableFuture<Void> log(GroupOrder order, UUID raftGroupId) {
-        return log(new AddressedOrder(order, Optional.of(raftGroupId)));
+        return log(order, raftGroupId, () -> true);
     }
 
-    private CompletableFuture<Void> log(AddressedOrder sent) {
-        return call(sent.order().placementGroup(), Opcode.GROUP_ORDER, sent.message())
+    /** Likewise, but gives up with STALE_MAP once it is not wanted. */
+    public CompletableFuture<Void> log(GroupOrder order, UUID raftGroupId, BooleanSupplier wanted) {
+        return log(new AddressedOrder(order, Optional.of(raftGroupId)), wanted);
+    }
+
+    private CompletableFuture<Void> log(AddressedOrder sent, BooleanSupplier wanted) {
+        return call(sent.order().placementGroup(), Opcode.GROUP_ORDER, sent.message(), wanted)
                 .thenAccept(ByteBuf::release);
     }
 
     /** What a group holds, with all that it has acknowledged. */
     public CompletableFuture<HeldVolumes> volumes(HeldVolumes.Query query) {
-        return call(query.group(), Opcode.LIST_VOLUMES, query)
+        return call(query.group(), Opcode.LIST_VOLUMES, query, () -> true)
                 .thenApply(body -> JsonBody.decode(body, HeldVolumes.class));
     }
 
-    private CompletableFuture<ByteBuf> call(PlacementGroupId group, Opcode opcode, Object message) {
+    /** Sends a message as JSON, for as long as it is wanted. The caller owns the reply. */
+    public CompletableFuture<ByteBuf> call(
+            PlacementGroupId group, Opcode opcode, Object message, BooleanSupplier wanted) {
         RoutedRequest request =
                 new RoutedRequest() {
                     @Override
@@ -57,6 +67,16 @@ public final class GroupOrders {
                     @Override
                     public ByteBuf encode() {
                         return JsonBody.encode(message, ByteBufAllocator.DEFAULT);
+                    }
+
+                    @Override
+                    public Optional<MirachException> abandoned() {
+                        return wanted.getAsBoolean()
+                                ? Optional.empty()
+                                : Optional.of(
+                                        new MirachException(
+                                                ErrorCode.STALE_MAP,
+                                                group + " is not needed any more"));
                     }
                 };
         return routing.placementGroup(group).call(request, TIMEOUT);

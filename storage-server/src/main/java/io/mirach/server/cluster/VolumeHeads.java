@@ -3,6 +3,7 @@ package io.mirach.server.cluster;
 import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.LayerId;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Sealing;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -39,7 +40,8 @@ public final class VolumeHeads implements NewHeads {
      *
      * @param awaited a head that the answer waits for, for a moment
      */
-    record Query(List<VolumeId> volumes, Optional<LayerId> awaited) {
+    record Query(
+            List<VolumeId> volumes, Optional<LayerId> awaited, Optional<Boolean> withStriping) {
         Query {
             volumes = List.copyOf(volumes);
         }
@@ -48,7 +50,10 @@ public final class VolumeHeads implements NewHeads {
     /**
      * @param seal that a group may log by itself, since clients write to its new head already
      */
-    record Head(VolumeId volume, String name, Optional<Sealing> seal) {}
+    record Head(
+            VolumeId volume, String name, Optional<Sealing> seal, Optional<Striping> striping) {}
+
+    public record Striping(List<PlacementGroupId> slots, int extentBytes) {}
 
     /** Volumes that the map does not have are left out. */
     record Answer(List<Head> heads) {}
@@ -66,7 +71,7 @@ public final class VolumeHeads implements NewHeads {
 
     @Override
     public CompletableFuture<Optional<Sealing>> sealFor(VolumeId volume, LayerId head) {
-        return ask(new Query(List.of(volume), Optional.of(head)))
+        return ask(new Query(List.of(volume), Optional.of(head), Optional.empty()))
                 .thenApply(
                         answer ->
                                 answer.heads().stream()
@@ -74,6 +79,25 @@ public final class VolumeHeads implements NewHeads {
                                         .filter(seal -> seal.newHead().equals(head))
                                         .findFirst())
                 .exceptionally(unknown -> Optional.empty());
+    }
+
+    /**
+     * By a map that may lag. Fails with WRONG_PG, which clients retry, if that lacks the volume.
+     */
+    public CompletableFuture<Striping> striping(VolumeId volume) {
+        return ask(new Query(List.of(volume), Optional.empty(), Optional.of(true)))
+                .thenApply(
+                        answer ->
+                                answer.heads().stream()
+                                        .flatMap(head -> head.striping().stream())
+                                        .findFirst()
+                                        .orElseThrow(
+                                                () ->
+                                                        new MirachException(
+                                                                ErrorCode.WRONG_PG,
+                                                                "the slots of "
+                                                                        + volume
+                                                                        + " are not known here")));
     }
 
     /** The names of those of the volumes that there are. */
@@ -84,6 +108,7 @@ public final class VolumeHeads implements NewHeads {
             Query query =
                     new Query(
                             volumes.subList(from, Math.min(volumes.size(), from + MAX_VOLUMES)),
+                            Optional.empty(),
                             Optional.empty());
             all =
                     all.thenCombine(
@@ -129,7 +154,11 @@ public final class VolumeHeads implements NewHeads {
                                                                         query.awaited().get())),
                         MAP_WAIT_MS)
                 .thenApply(
-                        image -> new Answer(volumes(image, query).map(VolumeHeads::head).toList()));
+                        image ->
+                                new Answer(
+                                        volumes(image, query)
+                                                .map(volume -> head(volume, query))
+                                                .toList()));
     }
 
     private static Stream<Volume> volumes(ClusterImage image, Query query) {
@@ -141,7 +170,7 @@ public final class VolumeHeads implements NewHeads {
         return volume.head().value() >= head.value();
     }
 
-    private static Head head(Volume volume) {
+    private static Head head(Volume volume, Query query) {
         // While it is opened, a group that was recovered is told of all seals in their order.
         return new Head(
                 volume.id(),
@@ -150,6 +179,8 @@ public final class VolumeHeads implements NewHeads {
                         .filter(
                                 seal ->
                                         volume.state() == Volume.State.AVAILABLE
-                                                && seal.newHead().equals(volume.head())));
+                                                && seal.newHead().equals(volume.head())),
+                query.withStriping()
+                        .map(asked -> new Striping(volume.slots(), volume.extentBytes())));
     }
 }

@@ -112,6 +112,11 @@ public final class Backfills implements AutoCloseable {
                         allocator);
     }
 
+    /** Moves of slots share it. */
+    public CopyPace.Limit limit() {
+        return node.limit();
+    }
+
     /** A data dir is served: what an earlier process has left in it is found. */
     public void watch(Dir dir) {
         dirs.put(

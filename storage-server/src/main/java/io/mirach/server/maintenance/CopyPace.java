@@ -4,10 +4,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 
 /**
- * How fast one replica is copied, over its rounds, and how far its group's writes are slowed so
- * that the rounds come to an end. Thread-safe.
+ * How fast one replica or one move is copied, over its rounds, and how far its group's writes are
+ * slowed so that the rounds come to an end. Thread-safe.
  */
-final class CopyPace {
+public final class CopyPace {
     // With slower syncs the rate falls in proportion.
     private static final double SLOW_SYNC_MS = 25;
     private static final double MAX_SLOWDOWN = 8;
@@ -30,7 +30,7 @@ final class CopyPace {
     }
 
     /** What all copies to a node may take together. */
-    static final class Limit {
+    public static final class Limit {
         private final long bytesPerSecond;
         private final IntSupplier dirs;
         private final Turns turns = new Turns();
@@ -63,7 +63,7 @@ final class CopyPace {
     private long busyNanos;
     private long heldNanos;
 
-    CopyPace(Limit limit) {
+    public CopyPace(Limit limit) {
         this.limit = limit;
     }
 
@@ -80,16 +80,24 @@ final class CopyPace {
     synchronized void opened(long bytes, boolean isLast, long nowNanos) {
         if (ended) {
             // After a last round another one comes only if the log has outrun it.
-            if (last || (!isLast && 2 * bytes >= doneBytes)) {
-                hurry();
-            }
-            round++;
-            ended = false;
-            doneBytes = 0;
-            busyNanos = 0;
-            heldNanos = 0;
+            beginRound(last || (!isLast && 2 * bytes >= doneBytes), nowNanos);
         }
         last = isLast;
+        markNanos = nowNanos;
+    }
+
+    /**
+     * @param stagnates whether the rounds do not get shorter fast enough
+     */
+    public synchronized void beginRound(boolean stagnates, long nowNanos) {
+        if (stagnates) {
+            hurry();
+        }
+        round++;
+        ended = false;
+        doneBytes = 0;
+        busyNanos = 0;
+        heldNanos = 0;
         markNanos = nowNanos;
     }
 
@@ -110,7 +118,7 @@ final class CopyPace {
      * @param urgent whether the group has no majority without this replica
      * @param syncMs of the slower of the two disks
      */
-    synchronized long taken(long bytes, boolean urgent, long syncMs, long nowNanos) {
+    public synchronized long taken(long bytes, boolean urgent, long syncMs, long nowNanos) {
         doneBytes += bytes;
         busyNanos += nowNanos - markNanos;
         markNanos = nowNanos;
@@ -147,7 +155,7 @@ final class CopyPace {
     }
 
     /** What the group may write; 0 if that is not bounded. */
-    synchronized long writeBytesPerSecond() {
+    public synchronized long writeBytesPerSecond() {
         return writeBytesPerSecond;
     }
 }

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Removes deleted volumes from the placement groups that still hold them, on the meta leader. A
  * late copy of an OpenVolume can bring one back. A recovered group may have missed deletions, and
- * the flattening of clones. Either would keep the parents from being deleted. Thread-safe; never
- * blocks.
+ * the flattening of clones. Either would keep the parents from being deleted. It also has the slots
+ * tidied that a group should not have. Thread-safe; never blocks.
  */
 public final class MissedDeletions {
     private static final Logger LOG = LoggerFactory.getLogger(MissedDeletions.class);
@@ -53,9 +53,15 @@ public final class MissedDeletions {
      */
     private record Check(long atNanos, CompletableFuture<Boolean> clean) {}
 
+    /** Removes what a group has of a volume beyond its slots, if anything. */
+    public interface Tidying {
+        CompletableFuture<?> tidy(MetaState state, PlacementGroup group, HeldVolumes.Entry held);
+    }
+
     private final Supplier<MetaState> state;
     private final Function<HeldVolumes.Query, CompletableFuture<HeldVolumes>> volumes;
     private final Function<GroupOrder, CompletableFuture<Void>> orders;
+    private final Tidying tidying;
     private final LongSupplier nanoTime;
 
     // All guarded by this. The last check of each Raft group.
@@ -73,7 +79,9 @@ public final class MissedDeletions {
             Supplier<MetaState> state,
             Function<HeldVolumes.Query, CompletableFuture<HeldVolumes>> volumes,
             Function<GroupOrder, CompletableFuture<Void>> orders,
-            LongSupplier nanoTime) {
+            LongSupplier nanoTime,
+            Tidying tidying) {
+        this.tidying = tidying;
         this.state = state;
         this.volumes = volumes;
         this.orders = orders;
@@ -179,12 +187,13 @@ public final class MissedDeletions {
         checks.put(group.raftGroupId(), new Check(now, clean));
     }
 
-    private CompletableFuture<List<VolumeId>> list(PlacementGroupId group, List<VolumeId> held) {
-        long after = held.isEmpty() ? 0 : held.get(held.size() - 1).value();
+    private CompletableFuture<List<HeldVolumes.Entry>> list(
+            PlacementGroupId group, List<HeldVolumes.Entry> held) {
+        long after = held.isEmpty() ? 0 : held.get(held.size() - 1).volume().value();
         return volumes.apply(new HeldVolumes.Query(group, after))
                 .thenCompose(
                         page -> {
-                            page.volumes().forEach(entry -> held.add(entry.volume()));
+                            held.addAll(page.volumes());
                             return page.more()
                                     ? list(group, held)
                                     : CompletableFuture.completedFuture(held);
@@ -204,16 +213,22 @@ public final class MissedDeletions {
 
     /** Completes with whether there was nothing to do. */
     private CompletableFuture<Boolean> free(
-            MetaState known, PlacementGroup checked, List<VolumeId> held) {
+            MetaState known, PlacementGroup checked, List<HeldVolumes.Entry> held) {
         ClusterImage current = known.image().orElseThrow();
         PlacementGroupId group = checked.id();
         List<VolumeId> deleted =
                 held.stream()
+                        .map(HeldVolumes.Entry::volume)
                         .filter(volume -> wasDeleted(known, volume))
                         // Clones are newer than their parents, and go first.
                         .sorted(Comparator.reverseOrder())
                         .toList();
         CompletableFuture<Boolean> parentsAreFree = CompletableFuture.completedFuture(true);
+        for (int i = held.size() - 1; i >= 0; i--) {
+            HeldVolumes.Entry entry = held.get(i);
+            CompletableFuture<?> tidied = tidying.tidy(known, checked, entry);
+            parentsAreFree = parentsAreFree.thenCombine(tidied, (free, done) -> free);
+        }
         for (VolumeId volume : deleted) {
             LOG.info("{} still holds volume {}, which was deleted: it is removed", group, volume);
             parentsAreFree =

@@ -12,12 +12,15 @@ import io.mirach.model.Project;
 import io.mirach.model.Protection;
 import io.mirach.model.SizeOrder;
 import io.mirach.model.Slot;
+import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotTree;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.metadata.move.PoolChange;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -60,7 +63,7 @@ final class Adoption {
                 .orElse(stock.held().isEmpty())) {
             return MetaTransition.unchanged(state);
         }
-        if (known.isEmpty() && hasSlotsWithoutPlace()) {
+        if (known.isEmpty() && !state.moves().begun() && hasSlotsWithoutPlace()) {
             return MetaTransition.refuse(
                     state,
                     ErrorCode.CONFLICT,
@@ -69,8 +72,9 @@ final class Adoption {
                             + " had slots in placement groups that the map has missed, and only a new"
                             + " group can take them: mirach pool set POOL --placement-groups N");
         }
-        Volume volume =
-                withGapsTold(withOrigin(withSize(withLayers(known.orElseGet(this::found)))));
+        Volume adopted = withSize(withLayers(known.orElseGet(this::found)));
+        boolean mayHaveMoved = state.moves().begun();
+        Volume volume = withGapsTold(withOrigin(mayHaveMoved ? withServedSlots(adopted) : adopted));
         ClusterImage next = ImageEdit.put(image, volume);
         if (!image.hasProject(volume.project()) && known.isEmpty()) {
             next =
@@ -81,8 +85,51 @@ final class Adoption {
                                     Project.Quota.NONE,
                                     Optional.of(next.version())));
         }
+        SlotMoves moves = mayHaveMoved ? inOnePool(state.moves(), volume) : state.moves();
         return AttachmentChanges.toAdmit(
-                state.with(noted(volume)), next, image.accessTo(volume.id()));
+                state.with(moves).with(noted(volume)), next, image.accessTo(volume.id()));
+    }
+
+    /** A clone that no group has freed lies where its parent does. */
+    private Volume withServedSlots(Volume volume) {
+        Optional<Volume> parent =
+                volume.origin().map(Origin::volume).flatMap(image.volumes()::find);
+        if (parent.isPresent() && !isFreed()) {
+            return volume.withSlots(parent.get().slots());
+        }
+        List<PlacementGroupId> slots = new ArrayList<>(volume.slots());
+        stock.slotBits()
+                .forEach(
+                        (group, bits) ->
+                                SlotBits.slots(bits).forEach(slot -> slots.set(slot, group)));
+        return volume.withSlots(slots);
+    }
+
+    /** A change of pool that was under way is taken back. */
+    private SlotMoves inOnePool(SlotMoves moves, Volume volume) {
+        String pool = image.poolOf(volume);
+        List<String> elsewhere =
+                volume.slots().stream()
+                        .map(group -> image.placementGroups().get(group).poolName())
+                        .filter(other -> !other.equals(pool))
+                        .toList();
+        if (elsewhere.isEmpty() || volume.origin().isPresent()) {
+            return moves.withoutPoolChange(volume.id());
+        }
+        findings.add("was moving between pools, and returns to pool " + pool);
+        return moves.with(
+                new PoolChange(
+                        volume.id(),
+                        elsewhere.get(0),
+                        pool,
+                        recovery.atMs(),
+                        elsewhere.size(),
+                        0,
+                        true));
+    }
+
+    private boolean isFreed() {
+        return stock.held().stream().anyMatch(held -> held.origin().isEmpty());
     }
 
     /** What an earlier copy of the command has found stays. */
@@ -167,7 +214,10 @@ final class Adoption {
                                                         parent.map(its -> its.slots().get(slot))
                                                                 .filter(this::lacksIt))
                                         .or(() -> spare)
-                                        .orElseThrow())
+                                        .orElseGet(
+                                                () ->
+                                                        Collections.min(
+                                                                image.placementGroups().keySet())))
                 .toList();
     }
 
@@ -175,6 +225,10 @@ final class Adoption {
         long served = stock.slotBits().values().stream().reduce(0L, (one, other) -> one | other);
         return Long.bitCount(served) < Slot.COUNT
                 && image.placementGroups().keySet().stream().noneMatch(this::lacksIt);
+    }
+
+    private boolean isServed(Volume volume, int slot) {
+        return (stock.slotBits().getOrDefault(volume.slots().get(slot), 0L) >>> slot & 1) != 0;
     }
 
     private boolean lacksIt(PlacementGroupId group) {
@@ -308,7 +362,7 @@ final class Adoption {
 
     /** If one group has freed a clone of its parent, that was ordered, and the others follow. */
     private Volume withOrigin(Volume volume) {
-        boolean freed = stock.held().stream().anyMatch(held -> held.origin().isEmpty());
+        boolean freed = isFreed();
         return volume.withOrigin(
                 volume.origin()
                         .filter(
@@ -334,8 +388,8 @@ final class Adoption {
     /** One that no group holds was probably deleted. Nobody must get zeroes under its name. */
     private Volume withGapsTold(Volume volume) {
         List<String> lacking =
-                volume.slots().stream()
-                        .filter(this::lacksIt)
+                SlotBits.slots(SlotBits.where(slot -> !isServed(volume, slot)))
+                        .mapToObj(volume.slots()::get)
                         .distinct()
                         .sorted()
                         .map(PlacementGroupId::toString)

@@ -10,6 +10,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -31,6 +32,14 @@ final class Confinement {
         for (VolumeId id : named) {
             if (image.volumes().find(id).filter(foreign).isPresent()) {
                 throw noSuchVolume(id);
+            }
+        }
+        for (MoveCommand.ChangePool move : CommandParts.of(change, MoveCommand.ChangePool.class)) {
+            if (SlotMoves.family(image, move.volume()).stream().anyMatch(foreign)) {
+                throw new MirachException(
+                                ErrorCode.HAS_CLONES,
+                                "the volume has clones, also in another project")
+                        .withRemedy("ask an administrator to move it");
             }
         }
         MetaTransition done = change.apply(state, image);

@@ -30,6 +30,13 @@ public sealed interface LayoutCommand extends MetaCommand {
         public MetaTransition apply(MetaState state, ClusterImage image) {
             Layout layout = Layout.of(image);
             Optional<Pool> known = layout.pool(pool.name());
+            if (state.moves().retirement().pools().contains(pool.name())) {
+                return MetaTransition.refuse(
+                        state,
+                        ErrorCode.CONFLICT,
+                        "pool " + pool.name() + " is being removed",
+                        "repeat the command in two minutes");
+            }
             if (known.equals(Optional.of(pool))) {
                 return MetaTransition.unchanged(state);
             }
@@ -75,13 +82,15 @@ public sealed interface LayoutCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             if (image.placementGroups().size() != existing
+                    || state.moves().retirement().pools().contains(pool.name())
                     || !Layout.of(image).pools().containsValue(pool)
                     || !groups.stream().allMatch(group -> areInMap(image, group.replicas()))) {
                 return outdated(state);
             }
             GroupTable table = image.placementGroups();
+            int number = state.moves().retirement().lastGroup(image);
             for (NodeCommand.NewGroup group : groups) {
-                table = table.with(group.numbered(table.size() + 1, pool.name()));
+                table = table.with(group.numbered(++number, pool.name()));
             }
             return MetaTransition.to(state, image.at(image.version() + 1).with(table));
         }

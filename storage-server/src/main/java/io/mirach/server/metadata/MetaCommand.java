@@ -120,6 +120,12 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = AlertCommand.Tested.class, name = "alert-tested"),
     @JsonSubTypes.Type(value = AlertCommand.Begun.class, name = "alert-begun"),
     @JsonSubTypes.Type(value = AlertCommand.Attempted.class, name = "alert-attempted"),
+    @JsonSubTypes.Type(value = MoveCommand.BeginMove.class, name = "begin-move"),
+    @JsonSubTypes.Type(value = MoveCommand.AdvanceMove.class, name = "advance-move"),
+    @JsonSubTypes.Type(value = MoveCommand.ChangePool.class, name = "change-pool"),
+    @JsonSubTypes.Type(value = MoveCommand.RetireGroups.class, name = "retire-groups"),
+    @JsonSubTypes.Type(value = MoveCommand.RemovePool.class, name = "remove-pool"),
+    @JsonSubTypes.Type(value = MoveCommand.RemoveGroup.class, name = "remove-group"),
     @JsonSubTypes.Type(value = AllOf.class, name = "all-of"),
     @JsonSubTypes.Type(value = UnlessRecovered.class, name = "unless-recovered"),
     @JsonSubTypes.Type(value = Guarded.class, name = "guarded"),
@@ -166,6 +172,7 @@ public sealed interface MetaCommand
                 CheckedOrder,
                 RecordEvents,
                 AlertCommand,
+                MoveCommand,
                 CreateOnce {
     /**
      * What this makes of a state. Pure; a refusal leaves the state as it is.

@@ -4,22 +4,28 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.GroupTable;
 import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeTable;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Trust;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Holds;
+import io.mirach.server.metadata.move.Retirement;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.metadata.trust.Authority;
 import io.mirach.server.metadata.trust.Security;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -32,13 +38,15 @@ import java.util.stream.Stream;
  * @param topology the newest that any node had
  * @param trust likewise
  * @param order for the audit log
+ * @param level that the survivor's data dirs have noted. Its log may lack the raise
  */
 public record MetaRebuild(
         UUID metaGroupId,
         Replica survivor,
         ClusterImage topology,
         Optional<Trust> trust,
-        AuditEvent order) {
+        AuditEvent order,
+        Optional<Integer> level) {
     /** The level that a recovery writes, and to which it raises a cluster. */
     public static final int LEVEL = ClusterLevel.CHECKS_AT_APPLY;
 
@@ -55,10 +63,15 @@ public record MetaRebuild(
         long floor = MetaGeneration.of(metaGroupId);
         MetaState.Counters drawn = old.counters();
         long admission = Math.max(floor, drawn.nextAdmission());
+        int least = level.filter(noted -> noted >= ClusterLevel.MOVES).orElse(LEVEL);
+        Retirement retired = old.moves().retirement();
         MetaState next =
                 old.with(
                                 fenced(
-                                                placed(old.image().orElse(topology), floor),
+                                                placed(
+                                                        old.image().orElse(topology),
+                                                        retired,
+                                                        floor),
                                                 admission,
                                                 floor)
                                         .at(Math.max(floor, old.version() + 1)),
@@ -70,8 +83,20 @@ public record MetaRebuild(
                         .withHostSecrets(MetaState.EMPTY.hostSecrets())
                         .with(
                                 new ClusterLevel(
-                                        Math.max(LEVEL, old.level().inForce()),
-                                        Math.max(LEVEL, old.level().required())))
+                                        Math.max(least, old.level().inForce()),
+                                        Math.max(least, old.level().required())))
+                        // The groups say what has become of the moves.
+                        .with(
+                                new SlotMoves(
+                                        Math.max(least, old.level().inForce())
+                                                >= ClusterLevel.MOVES,
+                                        SlotMoves.NONE.underWay(),
+                                        SlotMoves.NONE.poolChanges(),
+                                        old.moves().interrupted(),
+                                        new Retirement(
+                                                new TreeSet<>(),
+                                                new TreeSet<>(),
+                                                retired.removed())))
                         .with(
                                 new MetaRecovery(
                                         survivor.node(),
@@ -104,8 +129,8 @@ public record MetaRebuild(
         return edit.done(0).next();
     }
 
-    private ClusterImage placed(ClusterImage own, long floor) {
-        ClusterImage newest = isBehindTopology(own) ? topology : own;
+    private ClusterImage placed(ClusterImage own, Retirement retired, long floor) {
+        ClusterImage newest = isBehindTopology(own, retired) ? topology : own;
         GroupTable groups = newest.placementGroups();
         for (PlacementGroup group : newest.placementGroups().values()) {
             ReplicaSet set = group.replicaSet();
@@ -121,7 +146,7 @@ public record MetaRebuild(
                 new ReplicaSet(floor, members(newest.metaReplicas()), Optional.empty()),
                 newest.nodes(),
                 groups,
-                own.volumes(),
+                inKnownGroups(own.volumes(), groups),
                 own.access(),
                 own.gateways(),
                 own.projects(),
@@ -129,13 +154,37 @@ public record MetaRebuild(
     }
 
     /**
-     * Orders that a later leader overwrote raise the version too. Groups are never removed, so a
-     * topology with more of them is that leader's.
+     * A group may have been emptied and removed since. Another stands in for it until the stock is
+     * taken.
      */
-    private boolean isBehindTopology(ClusterImage own) {
+    private static VolumeTable inKnownGroups(VolumeTable volumes, GroupTable groups) {
+        VolumeTable next = volumes;
+        for (Volume volume : volumes.values()) {
+            if (!volume.slots().stream().allMatch(groups::containsKey)) {
+                PlacementGroupId first = Collections.min(groups.keySet());
+                next =
+                        next.with(
+                                volume.withSlots(
+                                        volume.slots().stream()
+                                                .map(
+                                                        group ->
+                                                                groups.containsKey(group)
+                                                                        ? group
+                                                                        : first)
+                                                .toList()));
+            }
+        }
+        return next;
+    }
+
+    /**
+     * Orders that a later leader overwrote raise the version too. No number is used twice, so a
+     * topology with a newer group is that leader's.
+     */
+    private boolean isBehindTopology(ClusterImage own, Retirement retired) {
         return topology.version() > own.version()
                 || (topology.metaGroupId().equals(own.metaGroupId())
-                        && topology.placementGroups().size() > own.placementGroups().size());
+                        && retired.lastGroup(topology) > retired.lastGroup(own));
     }
 
     /** The lost ones stay in the map, so that they are replaced as those of any group. */

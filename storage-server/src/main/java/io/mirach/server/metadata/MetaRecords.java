@@ -30,6 +30,7 @@ import io.mirach.raft.NewerFormatException;
 import io.mirach.server.metadata.alert.AlertState;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.store.MetaStore;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -63,7 +64,8 @@ import org.pcollections.TreePMap;
  * alert/NAME           from level 6 on
  * </pre>
  *
- * Values are JSON. {@link SecurityRecords} and {@link BackupRecords} have further ones.
+ * Values are JSON. {@link SecurityRecords}, {@link BackupRecords} and {@link MoveRecords} have
+ * further ones.
  */
 final class MetaRecords {
     private static final int FORMAT = 2;
@@ -149,6 +151,7 @@ final class MetaRecords {
                 .between(EVENT_STATE, from.events().states(), to.events().states());
         new Changes(puts, deletes).between(HOST_SECRETS, from.hostSecrets(), to.hostSecrets());
         new Changes(puts, deletes).between(ALERT, from.alerts(), to.alerts());
+        MoveRecords.between(from.moves(), to.moves(), new Changes(puts, deletes));
         SecurityRecords.between(from, to, new Changes(puts, deletes));
         BackupRecords.between(from.backups(), to.backups(), new Changes(puts, deletes));
         if (to.image().isPresent()) {
@@ -305,6 +308,7 @@ final class MetaRecords {
         private final Map<String, AlertState> alerts = new HashMap<>();
         private final SecurityRecords security = new SecurityRecords();
         private Backups backups = Backups.NONE;
+        private SlotMoves moves = SlotMoves.NONE;
 
         void add(String key, byte[] value) {
             String[] parts = key.split("/", 3);
@@ -314,6 +318,11 @@ final class MetaRecords {
             Optional<Backups> more = BackupRecords.with(backups, parts[0], value);
             if (more.isPresent()) {
                 backups = more.get();
+                return;
+            }
+            Optional<SlotMoves> moved = MoveRecords.with(moves, parts[0], value);
+            if (moved.isPresent()) {
+                moves = moved.get();
                 return;
             }
             switch (parts[0]) {
@@ -418,7 +427,8 @@ final class MetaRecords {
                     backups,
                     new EventLog(TreePMap.from(events), TreePMap.from(eventStates)),
                     TreePMap.from(hostSecrets),
-                    TreePMap.from(alerts));
+                    TreePMap.from(alerts),
+                    moves);
         }
     }
 

@@ -10,6 +10,7 @@ import io.mirach.server.metadata.audit.AuditEvents;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.metadata.trust.Security;
 import java.util.Collections;
 import java.util.HashMap;
@@ -44,7 +45,8 @@ public record MetaState(
         Backups backups,
         EventLog events,
         PMap<UUID, HostSecrets> hostSecrets,
-        PMap<String, AlertState> alerts) {
+        PMap<String, AlertState> alerts,
+        SlotMoves moves) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -83,7 +85,8 @@ public record MetaState(
                     Backups.NONE,
                     EventLog.EMPTY,
                     TreePMap.empty(),
-                    TreePMap.empty());
+                    TreePMap.empty(),
+                    SlotMoves.NONE);
 
     public MetaState {
         Objects.requireNonNull(image, "image");
@@ -103,7 +106,8 @@ public record MetaState(
                 backups,
                 events,
                 hostSecrets,
-                alerts);
+                alerts,
+                moves);
     }
 
     MetaState with(Backups next) {
@@ -118,7 +122,8 @@ public record MetaState(
                 next,
                 events,
                 hostSecrets,
-                alerts);
+                alerts,
+                moves);
     }
 
     MetaState with(Security next) {
@@ -133,7 +138,8 @@ public record MetaState(
                 backups,
                 events,
                 hostSecrets,
-                alerts);
+                alerts,
+                moves);
     }
 
     MetaState with(AuditLog next) {
@@ -148,7 +154,8 @@ public record MetaState(
                 backups,
                 events,
                 hostSecrets,
-                alerts);
+                alerts,
+                moves);
     }
 
     MetaState with(EventLog next) {
@@ -163,13 +170,14 @@ public record MetaState(
                 backups,
                 next,
                 hostSecrets,
-                alerts);
+                alerts,
+                moves);
     }
 
     MetaState withHostSecrets(PMap<UUID, HostSecrets> next) {
         return new MetaState(
                 image, counters, level, receipts, security, audit, recovery, backups, events, next,
-                alerts);
+                alerts, moves);
     }
 
     MetaState withAlerts(PMap<String, AlertState> next) {
@@ -184,6 +192,23 @@ public record MetaState(
                 backups,
                 events,
                 hostSecrets,
+                next,
+                moves);
+    }
+
+    MetaState with(SlotMoves next) {
+        return new MetaState(
+                image,
+                counters,
+                level,
+                receipts,
+                security,
+                audit,
+                recovery,
+                backups,
+                events,
+                hostSecrets,
+                alerts,
                 next);
     }
 
@@ -208,7 +233,8 @@ public record MetaState(
                 backups,
                 events,
                 hostSecrets,
-                alerts);
+                alerts,
+                moves);
     }
 
     MetaState with(ClusterLevel next) {
@@ -223,7 +249,8 @@ public record MetaState(
                 backups,
                 events,
                 hostSecrets,
-                alerts);
+                alerts,
+                moves);
     }
 
     MetaState with(Map<String, Receipt> next) {
@@ -238,7 +265,8 @@ public record MetaState(
                 backups,
                 events,
                 hostSecrets,
-                alerts);
+                alerts,
+                moves);
     }
 
     MetaState withoutReceipt(Receipt.Kind kind, long id) {

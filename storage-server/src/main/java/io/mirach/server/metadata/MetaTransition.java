@@ -18,7 +18,9 @@ public record MetaTransition(MetaState next, MetaReply reply) {
         if (image.isEmpty()) {
             return refuse(state, ErrorCode.NOT_INITIALISED, "the cluster is not formed yet");
         }
-        MetaTransition done = BackupEdit.held(command, state, command.apply(state, image.get()));
+        MetaTransition done =
+                MoveChanges.followingVolumes(
+                        state, BackupEdit.held(command, state, command.apply(state, image.get())));
         return Revisions.raisedWithUsers(
                 state, HostChanges.withoutUnusedSecrets(image.get(), done));
     }

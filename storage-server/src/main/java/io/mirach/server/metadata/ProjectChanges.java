@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Projects and what they may have. Pure. */
 final class ProjectChanges {
@@ -151,7 +152,24 @@ final class ProjectChanges {
                 .sorted()
                 .flatMap(id -> to.volumes().find(id).stream())
                 .filter(volume -> needsMore(from, volume))
-                .flatMap(volume -> poolFull(before, to, volume).stream())
+                .flatMap(
+                        volume ->
+                                Stream.concat(
+                                                Stream.of(to.poolOf(volume)),
+                                                made
+                                                        .next()
+                                                        .moves()
+                                                        .poolChangeOf(to, volume)
+                                                        .map(change -> change.otherPool(to))
+                                                        .stream())
+                                        .flatMap(
+                                                pool ->
+                                                        poolFull(
+                                                                before,
+                                                                made.next(),
+                                                                volume.project(),
+                                                                pool)
+                                                                .stream()))
                 .findFirst()
                 .orElse(made);
     }
@@ -166,14 +184,21 @@ final class ProjectChanges {
                         .orElse(0L);
     }
 
-    private static Optional<MetaTransition> poolFull(
-            MetaState state, ClusterImage to, Volume volume) {
-        ClusterImage from = state.image().orElseThrow();
-        String pool = to.poolOf(volume);
-        String project = volume.project();
+    /** A volume that changes its pool counts in both. */
+    private static long bytesIn(MetaState state, String pool) {
+        return state.image().orElseThrow().bytesByPool().getOrDefault(pool, 0L)
+                + PoolChanges.bytesInTransit(state, pool, any -> true);
+    }
+
+    static Optional<MetaTransition> poolFull(
+            MetaState state, MetaState next, String project, String pool) {
+        ClusterImage to = next.image().orElseThrow();
         Optional<Long> own = to.project(project).quota().maxBytesIn(pool);
         if (own.isPresent()) {
-            long has = to.bytesByPool(project).getOrDefault(pool, 0L);
+            long has =
+                    to.bytesByPool(project).getOrDefault(pool, 0L)
+                            + PoolChanges.bytesInTransit(
+                                    next, pool, volume -> volume.project().equals(project));
             if (has > own.get()) {
                 return Optional.of(
                         MetaTransition.refuse(
@@ -189,10 +214,7 @@ final class ProjectChanges {
         return Layout.of(to)
                 .pool(pool)
                 .flatMap(Pool::maxBytes)
-                .filter(
-                        max ->
-                                to.bytesByPool().getOrDefault(pool, 0L)
-                                        > Math.max(max, from.bytesByPool().getOrDefault(pool, 0L)))
+                .filter(max -> bytesIn(next, pool) > Math.max(max, bytesIn(state, pool)))
                 .map(
                         max ->
                                 MetaTransition.refuse(

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * A placement group that lost its majority for good gets another Raft group: from then on none of
@@ -62,7 +63,9 @@ final class RecoveryChanges {
         ReplicaSet next = isMember ? set.settled() : set.moved();
         ClusterImage recovering =
                 ImageEdit.put(image, group.recovering(c.raftGroupId(), next, recovery));
-        return detachAll(state, withoutDigests(recovering, c.placementGroup()), c.placementGroup());
+        MetaState stopped = MoveChanges.interrupted(state, recovering, group.id());
+        Predicate<Volume> isHit = volume -> MoveChanges.isHit(stopped, volume, group.id());
+        return detachAll(stopped, withoutDigests(recovering, isHit), group.id(), isHit);
     }
 
     /**
@@ -70,11 +73,11 @@ final class RecoveryChanges {
      * increment would lead a backup to what never was. With their digests found anew, it fits only
      * a backup that holds what they hold now.
      */
-    private static ClusterImage withoutDigests(ClusterImage image, PlacementGroupId recovered) {
+    private static ClusterImage withoutDigests(ClusterImage image, Predicate<Volume> isHit) {
         ClusterImage next = image;
         for (Volume volume : image.volumes().values()) {
             boolean isKnown = volume.snapshots().stream().anyMatch(s -> s.digest().isPresent());
-            if (isKnown && volume.slots().contains(recovered)) {
+            if (isKnown && isHit.test(volume)) {
                 List<Snapshot> snapshots =
                         volume.snapshots().stream().map(Snapshot::withoutDigest).toList();
                 SnapshotTree tree = new SnapshotTree(snapshots, volume.headBase());
@@ -89,12 +92,15 @@ final class RecoveryChanges {
      * survivor may know neither the newest volumes nor whom they admit: it is told anew.
      */
     private static MetaTransition detachAll(
-            MetaState state, ClusterImage image, PlacementGroupId recovered) {
+            MetaState state,
+            ClusterImage image,
+            PlacementGroupId recovered,
+            Predicate<Volume> isHit) {
         MetaTransition transition = MetaTransition.to(state, image);
         for (Volume volume :
                 image.volumes().values().stream()
                         .filter(v -> v.state() == Volume.State.AVAILABLE)
-                        .filter(v -> v.slots().contains(recovered))
+                        .filter(isHit)
                         .sorted(Comparator.comparing(Volume::id))
                         .toList()) {
             ClusterImage current = transition.next().image().orElseThrow();
@@ -141,9 +147,11 @@ final class RecoveryChanges {
         }
         return group.recovery().get().discards()
                 ? MetaTransition.unchanged(state)
-                : MetaTransition.to(
-                        state,
-                        ImageEdit.put(image, group.with(group.recovery().get().discarding())));
+                : MoveChanges.afterDiscard(
+                        MetaTransition.to(
+                                state,
+                                ImageEdit.put(
+                                        image, group.with(group.recovery().get().discarding()))));
     }
 
     private static MetaTransition noGroup(MetaState state, PlacementGroupId id) {

@@ -19,7 +19,7 @@ public sealed interface RecoveryCommand extends MetaCommand {
      * Brings the map up to what the placement groups hold of one volume. Parents come before their
      * clones. No change once the stock is taken.
      *
-     * @param slotBits of each group that holds it, the slots that it serves
+     * @param slotBits of each group that holds it, the slots that are its own
      * @param held what these groups say, without repetitions
      */
     record AdoptVolume(VolumeId volume, Map<PlacementGroupId, Long> slotBits, List<HeldVolume> held)

@@ -5,6 +5,8 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,14 +24,23 @@ import java.util.stream.Stream;
  * @param generation of the recovered meta group, below which all older ids lie; 0 if none is open
  * @param recoveredAtMs of the placement groups whose recovery is open
  */
-public record RecoveryHold(long generation, Map<PlacementGroupId, Long> recoveredAtMs) {
-    public static final RecoveryHold NONE = new RecoveryHold(MetaGeneration.FIRST, Map.of());
+public record RecoveryHold(
+        long generation,
+        Map<PlacementGroupId, Long> recoveredAtMs,
+        Map<VolumeId, SlotMoves.Interrupted> interrupted) {
+    public static final RecoveryHold NONE =
+            new RecoveryHold(MetaGeneration.FIRST, Map.of(), Map.of());
 
     public RecoveryHold {
         recoveredAtMs = Map.copyOf(recoveredAtMs);
     }
 
-    public static RecoveryHold of(ClusterImage image, Optional<MetaRecovery> ofMeta) {
+    public static RecoveryHold of(MetaState state) {
+        return of(state.image().orElseThrow(), state.recovery(), state.moves());
+    }
+
+    public static RecoveryHold of(
+            ClusterImage image, Optional<MetaRecovery> ofMeta, SlotMoves moves) {
         Map<PlacementGroupId, Long> open = new HashMap<>();
         for (PlacementGroup group : image.placementGroups().values()) {
             group.recovery()
@@ -40,7 +51,8 @@ public record RecoveryHold(long generation, Map<PlacementGroupId, Long> recovere
                 ofMeta.filter(MetaRecovery::awaitsCheck).isPresent()
                         ? MetaGeneration.of(image.metaGroupId())
                         : MetaGeneration.FIRST,
-                open);
+                open,
+                moves.interrupted());
     }
 
     /** Adds the groups without a leader: an outage may outlast retention, and end in a recovery. */
@@ -49,7 +61,12 @@ public record RecoveryHold(long generation, Map<PlacementGroupId, Long> recovere
         image.placementGroups().keySet().stream()
                 .filter(group -> !withLeader.contains(group))
                 .forEach(group -> all.put(group, Long.MAX_VALUE));
-        return new RecoveryHold(generation, all);
+        return new RecoveryHold(generation, all, interrupted);
+    }
+
+    /** Whether a group may hold blocks that the operator has yet to give up. */
+    public boolean covers(PlacementGroupId group) {
+        return generation != MetaGeneration.FIRST || recoveredAtMs.containsKey(group);
     }
 
     public boolean covers(Volume volume) {
@@ -67,7 +84,10 @@ public record RecoveryHold(long generation, Map<PlacementGroupId, Long> recovere
     }
 
     private Stream<PlacementGroupId> recoveredSince(Volume volume, long sinceMs) {
-        return volume.slots().stream()
+        return Stream.concat(
+                        volume.slots().stream(),
+                        Stream.ofNullable(interrupted.get(volume.id()))
+                                .flatMap(move -> move.groups().stream()))
                 .filter(group -> recoveredAtMs.getOrDefault(group, Long.MIN_VALUE) >= sinceMs);
     }
 

@@ -34,6 +34,13 @@ final class VolumeChanges {
                 return MetaTransition.refuse(
                         state, ErrorCode.NO_SUCH_PLACEMENT_GROUP, "there is no " + group);
             }
+            if (state.moves().retirement().groups().contains(group)) {
+                return MetaTransition.refuse(
+                        state,
+                        ErrorCode.NOT_READY,
+                        group + " is being retired",
+                        "repeat the command");
+            }
         }
         MetaState.Counters counters = state.counters();
         Volume volume;

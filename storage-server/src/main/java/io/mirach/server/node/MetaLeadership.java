@@ -10,13 +10,20 @@ import io.mirach.server.maintenance.Certification;
 import io.mirach.server.maintenance.MissedDeletions;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.MetaRecovery;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.RecoveryHold;
+import io.mirach.server.metadata.move.Retirement;
+import io.mirach.server.metadata.move.SlotMoves;
+import io.mirach.server.move.MoveDriver;
+import io.mirach.server.move.MoveNotes;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.PlacementDriver;
+import io.mirach.server.placement.SlotPlan;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeAgenda;
+import io.mirach.server.placement.WaitingSteps;
 import io.mirach.server.time.AgreedTime;
 import io.mirach.server.time.ClusterClock;
 import java.util.ArrayList;
@@ -42,6 +49,7 @@ final class MetaLeadership implements Outlook {
     private final Certification certification;
     private final Scrubs scrubs;
     private final MissedDeletions missedDeletions;
+    private final MoveDriver moves;
     private final long replaceAfterMs;
     private final long trashKeepMs;
     private final SealTerms sealTerms;
@@ -53,6 +61,7 @@ final class MetaLeadership implements Outlook {
     private long plannedTerm = -1;
     private VolumeAgenda agenda;
     private long repeatedAtMs;
+    private SlotMoves movesPlanned = SlotMoves.NONE;
     private Optional<ClusterImage> groupsPlannedBy = Optional.empty();
     private long groupsPlannedAtMs;
     private long replicaChangesPlanned;
@@ -64,6 +73,7 @@ final class MetaLeadership implements Outlook {
             Certification certification,
             Scrubs scrubs,
             MissedDeletions missedDeletions,
+            MoveDriver moves,
             SealTerms sealTerms,
             NodeConfig config,
             ClusterClock clock,
@@ -73,6 +83,7 @@ final class MetaLeadership implements Outlook {
         this.certification = certification;
         this.scrubs = scrubs;
         this.missedDeletions = missedDeletions;
+        this.moves = moves;
         this.sealTerms = sealTerms;
         this.clock = clock;
         this.level = level;
@@ -99,7 +110,9 @@ final class MetaLeadership implements Outlook {
     /**
      * What is to be done; on the reconciler's thread, at least once per second while this leads.
      */
-    List<Step> plan(ClusterImage image, Optional<MetaRecovery> recovery) {
+    List<Step> plan(MetaState state) {
+        ClusterImage image = state.image().orElseThrow();
+        Optional<MetaRecovery> recovery = state.recovery();
         boolean keepsAll = recovery.filter(MetaRecovery::awaitsCheck).isPresent();
         boolean knowsVolumes = recovery.map(MetaRecovery::stockTaken).orElse(true);
         if (plannedTerm != term) {
@@ -111,8 +124,14 @@ final class MetaLeadership implements Outlook {
         AgreedTime time = clock.time();
         long nowMs = time.nowMs();
         agenda.letExpire(time.expires() && !keepsAll);
-        boolean again = Math.abs(nowMs - repeatedAtMs) >= AGAIN_MS;
-        List<Step> steps = new ArrayList<>(planGroups(image, recovery, nowMs, knowsVolumes));
+        moves.tend(state);
+        boolean movesChanged = !state.moves().equals(movesPlanned);
+        if (movesChanged) {
+            movesPlanned = state.moves();
+            groupsPlannedBy = Optional.empty();
+        }
+        boolean again = movesChanged || Math.abs(nowMs - repeatedAtMs) >= AGAIN_MS;
+        List<Step> steps = new ArrayList<>(planGroups(state, nowMs, knowsVolumes));
         if (!knowsVolumes) {
             // Orders by a map that is behind would delete what it has missed.
             return steps;
@@ -123,6 +142,7 @@ final class MetaLeadership implements Outlook {
             observations.disks().forgetRemoved(image);
             steps.addAll(sealTerms.overdue(image));
         }
+        steps.removeIf(step -> WaitingSteps.waits(step, image, state.moves()));
         return steps;
     }
 
@@ -132,8 +152,8 @@ final class MetaLeadership implements Outlook {
                 image -> observations.disks().snapshotBudget(image));
     }
 
-    private List<Step> planGroups(
-            ClusterImage image, Optional<MetaRecovery> recovery, long nowMs, boolean knowsVolumes) {
+    private List<Step> planGroups(MetaState state, long nowMs, boolean knowsVolumes) {
+        ClusterImage image = state.image().orElseThrow();
         if (groupsPlannedBy.filter(image::hasTopologyOf).isPresent()
                 && Math.abs(nowMs - groupsPlannedAtMs) < groupsRestMs(image)) {
             return List.of();
@@ -147,7 +167,7 @@ final class MetaLeadership implements Outlook {
         if (knowsVolumes) {
             missedDeletions.tend(image, sight);
         }
-        RecoveryHold hold = RecoveryHold.of(image, recovery);
+        RecoveryHold hold = RecoveryHold.of(state);
         agenda.keep(hold.withOutages(image, sight.leaders().keySet()));
         List<Step> steps = new ArrayList<>(PlacementDriver.plan(image, sight));
         steps.removeIf(
@@ -157,7 +177,14 @@ final class MetaLeadership implements Outlook {
                                         image,
                                         removal.group().placementGroup(),
                                         removal.group().raftGroupId()));
-        groupsSettled = steps.isEmpty();
+        Retirement retirement = state.moves().retirement();
+        steps.removeIf(
+                step ->
+                        step instanceof GroupStep.AddGroups more
+                                && retirement.pools().contains(more.pool().name()));
+        steps.addAll(SlotPlan.removals(sight, retirement));
+        boolean slotsMove = knowsVolumes && moves.plan(state, sight);
+        groupsSettled = steps.isEmpty() && !slotsMove;
         return steps;
     }
 
@@ -174,6 +201,11 @@ final class MetaLeadership implements Outlook {
     @Override
     public ClusterSight sight(ClusterImage image) {
         return observations.sight(image, replaceAfterMs, clock.millis(), level.getAsInt());
+    }
+
+    @Override
+    public MoveNotes moveNotes() {
+        return moves.notes();
     }
 
     @Override

@@ -25,6 +25,7 @@ import io.mirach.server.maintenance.Verification;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.metadata.trust.Security;
+import io.mirach.server.move.MoveDriver;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.placement.Step;
 import io.mirach.server.probation.Ranks;
@@ -103,9 +104,14 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         links.connections()::request,
                         links.security().clock()::millis,
                         threads.history);
+        MoveDriver moves = new MoveDriver(meta, groupOrders, observations);
         MissedDeletions missedDeletions =
                 new MissedDeletions(
-                        meta::state, groupOrders::volumes, groupOrders::log, Scheduler::nanoTime);
+                        meta::state,
+                        groupOrders::volumes,
+                        groupOrders::log,
+                        Scheduler::nanoTime,
+                        moves::tidy);
         this.leadership =
                 new MetaLeadership(
                         observations,
@@ -113,15 +119,17 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         certification,
                         scrubs,
                         missedDeletions,
+                        moves,
                         new SealTerms(Scheduler::nanoTime),
                         config,
                         links.security().clock(),
                         () -> meta.state().level().inForce());
-        this.stocktaking = new Stocktaking(groupOrders::volumes, meta::propose);
-        VolumeSteps volumeSteps = new VolumeSteps(links.map()::image, meta, links.routing(), terms);
+        this.stocktaking = new Stocktaking(groupOrders::volumes, meta::propose, groupOrders::log);
+        // The published map follows a moment later, and steps must not be behind their plan.
+        Supplier<ClusterImage> planned = () -> meta.state().image().orElseGet(links.map()::image);
+        VolumeSteps volumeSteps = new VolumeSteps(planned, meta, links.routing(), terms);
         GroupSteps groupSteps =
-                new GroupSteps(
-                        links.map()::image, meta, links.connections(), observations, certification);
+                new GroupSteps(planned, meta, links.connections(), observations, certification);
         this.reconciler =
                 new Reconciler(
                         () -> meta.ready().thenCompose(ready -> links.security().clock().started()),
@@ -146,7 +154,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         service,
                         survey,
                         recorder,
-                        new BlockQueries(links.routing()),
+                        new BlockQueries(links.routing(), () -> meta.state().level().inForce()),
                         comparisons,
                         scrubs,
                         leadership,
@@ -161,10 +169,10 @@ final class MetaServices implements MetadataStateMachine.Listener {
     }
 
     private List<Step> plan() {
-        // Before the map, which has all adopted volumes by the time that the stock is taken.
+        // By one state: its moves say which groups get the orders that its map asks for.
         MetaState state = meta.state();
         stocktaking.tend(state, observations);
-        return leadership.plan(links.map().image(), state.recovery());
+        return state.image().isEmpty() ? List.of() : leadership.plan(state);
     }
 
     /** Empty unless this node leads. */

@@ -250,7 +250,9 @@ final class NodeRecovery implements ClusterRecovery {
         if (before.recovered()) {
             return before;
         }
-        MetaRebuild order = survivors.rebuild(caller, action, links.security().clock().millis());
+        MetaRebuild order =
+                survivors.rebuild(
+                        caller, action, links.security().clock().millis(), identity.level());
         LOG.warn(
                 "The metadata group is recovered with possible loss at the request of {}, as Raft group {}: {}",
                 caller.described(),

@@ -8,12 +8,16 @@ import io.mirach.server.chunk.service.ChunkService;
 import io.mirach.server.chunk.service.LayerReaper;
 import io.mirach.server.chunk.service.LiveBytes;
 import io.mirach.server.chunk.service.PeerRoom;
+import io.mirach.server.cluster.BlockQueries;
+import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.VolumeHeads;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.maintenance.Digests;
 import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.move.MoveWorker;
+import io.mirach.server.move.ReleasedReaders;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.dir.DirKeeper;
 import io.mirach.server.node.dir.HostedDir;
@@ -47,6 +51,9 @@ final class ReplicaServices {
     private final NodeRepairs repairs;
     private final Backfills backfills;
     private final Digests digests;
+    private final LayerReaper reaper;
+    private final MoveWorker moves;
+    private final ReleasedReaders releasedReaders;
     // Its state machines call back while it opens.
     private volatile Optional<HostedGroups> groups = Optional.empty();
 
@@ -81,6 +88,15 @@ final class ReplicaServices {
                                                 Backfills.DEFAULT_BYTES_PER_SECOND),
                                 Digests.Pace.MAX_HOLD),
                         ByteBufAllocator.DEFAULT);
+        this.reaper = new LayerReaper(chunks, config.replication().mergeBytesPerSecond());
+        this.moves =
+                new MoveWorker(chunks, reaper, new GroupOrders(links.routing()), backfills.limit());
+        this.releasedReaders =
+                new ReleasedReaders(
+                        level,
+                        links.map()::topology,
+                        heads,
+                        new BlockQueries(links.routing(), level));
     }
 
     /**
@@ -97,7 +113,6 @@ final class ReplicaServices {
             RaftHost.FailureListener failureListener,
             Deque<Runnable> opened)
             throws IOException {
-        LayerReaper reaper = new LayerReaper(chunks, config.replication().mergeBytesPerSecond());
         LiveBytes live = new LiveBytes(chunks, threads.count);
         HostedGroups hosted =
                 new HostedGroups(
@@ -135,6 +150,7 @@ final class ReplicaServices {
         opened.push(digests::close);
         opened.push(chunks::close);
         opened.push(reaper::close);
+        opened.push(moves::close);
         keeper.start();
         reaper.start();
         live.start();
@@ -156,6 +172,9 @@ final class ReplicaServices {
         HostedGroups hosted = groups.orElseThrow();
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
         handlers.putAll(chunks.handlers(metrics.volumes(links.map(), heads, threads.map)));
+        handlers.compute(Opcode.READ, (opcode, local) -> releasedReaders.reads(local));
+        handlers.compute(Opcode.BLOCK_STATUS, (opcode, local) -> releasedReaders.statuses(local));
+        handlers.putAll(moves.handlers());
         handlers.putAll(new NodeAgent(hosted).handlers());
         handlers.putAll(new StoredCounts(chunks, threads.count, Scheduler::nanoTime).handlers());
         handlers.putAll(backfills.handlers());

@@ -14,7 +14,7 @@ final class GrowthPlan {
     /** Of all pools of a class together. */
     static final int REPLICAS_PER_DIR = 8;
 
-    // Of each pool, even if older pools have taken all: groups are never removed.
+    // Of each pool, even if older pools have taken all.
     private static final int LEAST_PER_DIR = 2;
     private static final int GROUPS_AT_ONCE = 32;
 
@@ -59,6 +59,16 @@ final class GrowthPlan {
                         .toList();
         return add(load, largestFirst, size -> needed(load, size) - size.groups())
                 .or(() -> add(load, largestFirst, size -> spare(load, size.pool(), largestFirst)));
+    }
+
+    /** The least number for the pool of these groups. */
+    static int needed(Load load, List<Load.Weighed> groups) {
+        return needed(
+                load,
+                new Size(
+                        groups.get(0).seen.pool(),
+                        groups.size(),
+                        groups.stream().mapToLong(group -> group.bytes).sum()));
     }
 
     /** So that it reaches all dirs, and its mean replica fills at most its share of one. */

@@ -287,6 +287,35 @@ final class Load {
                 || (mustLeave && (fill < REPLACED_FILL || fill < leastFill(group) + EQUAL_FILL));
     }
 
+    /** How much more a group can take, on all of its disks. */
+    long spaceToGrow(Weighed group) {
+        return group.replicas.stream()
+                .mapToLong(
+                        member ->
+                                dir(member)
+                                        .filter(dir -> !dir.room.low())
+                                        .map(
+                                                dir ->
+                                                        (long)
+                                                                ((PLACED_FILL
+                                                                                - dir.fill(
+                                                                                        dir.fileSystem
+                                                                                                .bytesOnTheirWay))
+                                                                        * dir.room.capacityBytes()))
+                                        .orElse(0L))
+                .min()
+                .orElse(0);
+    }
+
+    long smallestDisk(Weighed group) {
+        return (long)
+                group.replicas.stream()
+                        .flatMap(member -> dir(member).stream())
+                        .mapToDouble(Dir::capacity)
+                        .min()
+                        .orElse(Double.MAX_VALUE);
+    }
+
     /** A further disk that is as full as all of the group's slows its writes no more. */
     private double leastFill(Weighed group) {
         return group.replicas.stream()

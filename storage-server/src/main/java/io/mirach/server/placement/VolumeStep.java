@@ -46,8 +46,13 @@ public sealed interface VolumeStep extends Step {
         return takenBy(volumes);
     }
 
+    /** A step that gives orders to the placement groups of one volume. */
+    sealed interface OfGroups extends VolumeStep {
+        Volume volume();
+    }
+
     /** Make every placement group of a volume know it, then log that it is available. */
-    record OpenVolume(Volume volume) implements VolumeStep {
+    record OpenVolume(Volume volume) implements OfGroups {
         @Override
         public <T> T takenBy(Taker<T> taker) {
             return taker.openVolume(this);
@@ -67,7 +72,7 @@ public sealed interface VolumeStep extends Step {
     /**
      * Make every placement group of a volume know the size that is ordered, then log that they do.
      */
-    record ResizeVolume(Volume volume) implements VolumeStep {
+    record ResizeVolume(Volume volume) implements OfGroups {
         @Override
         public <T> T takenBy(Taker<T> taker) {
             return taker.resizeVolume(this);
@@ -127,7 +132,7 @@ public sealed interface VolumeStep extends Step {
      * Make every placement group of a volume forget it, then log that it is gone. Not while the
      * volume is being opened: that order, coming last, would bring it back.
      */
-    record DropVolume(Volume volume) implements VolumeStep {
+    record DropVolume(Volume volume) implements OfGroups {
         @Override
         public <T> T takenBy(Taker<T> taker) {
             return taker.dropVolume(this);
@@ -148,7 +153,7 @@ public sealed interface VolumeStep extends Step {
      * Log which epochs are admitted in every placement group, then that they are. Does not wait for
      * an earlier set that is still on its way: that one no longer counts anywhere.
      */
-    record Admit(Volume volume, VolumeAccess access) implements VolumeStep {
+    record Admit(Volume volume, VolumeAccess access) implements OfGroups {
         @Override
         public <T> T takenBy(Taker<T> taker) {
             return taker.admit(this);
@@ -161,7 +166,7 @@ public sealed interface VolumeStep extends Step {
     }
 
     /** Make every placement group of a volume seal its head, then log that they did. */
-    record SealHead(Volume volume, Sealing sealing) implements VolumeStep {
+    record SealHead(Volume volume, Sealing sealing) implements OfGroups {
         @Override
         public <T> T takenBy(Taker<T> taker) {
             return taker.sealHead(this);
@@ -177,7 +182,7 @@ public sealed interface VolumeStep extends Step {
      * Make every placement group of a volume forget snapshots that nothing needs, then log that
      * they did. Not while the volume is being opened, which tells them of all that there are.
      */
-    record ForgetSnapshots(Volume volume, List<Long> snapshots) implements VolumeStep {
+    record ForgetSnapshots(Volume volume, List<Long> snapshots) implements OfGroups {
         @Override
         public <T> T takenBy(Taker<T> taker) {
             return taker.forgetSnapshots(this);
@@ -198,7 +203,7 @@ public sealed interface VolumeStep extends Step {
      * Have every placement group of a clone copy what it reads from its parent, then log that it
      * depends on it no longer.
      */
-    record Flatten(Volume volume, Origin origin) implements VolumeStep {
+    record Flatten(Volume volume, Origin origin) implements OfGroups {
         @Override
         public <T> T takenBy(Taker<T> taker) {
             return taker.flatten(this);

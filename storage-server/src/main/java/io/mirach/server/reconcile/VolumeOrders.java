@@ -1,13 +1,18 @@
 package io.mirach.server.reconcile;
 
+import io.mirach.model.Attachment;
+import io.mirach.model.Epoch;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Reservations.Access;
 import io.mirach.model.Sealing;
 import io.mirach.model.SizeOrder;
-import io.mirach.model.Slot;
+import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.SlotOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +36,7 @@ public final class VolumeOrders {
                         volume.id(),
                         volume.extentBytes(),
                         volume.sizeBytes(),
-                        slotsOf(volume, group),
+                        SlotBits.slots(SlotBits.in(volume, group)).boxed().toList(),
                         volume.firstLayer(),
                         volume.origin().map(Origin::snapshot),
                         volume.tree().lowestBase()));
@@ -43,6 +48,35 @@ public final class VolumeOrders {
         }
         sizing(volume, group).ifPresent(orders::add);
         return orders;
+    }
+
+    /**
+     * The same for the target of a move that has none of the volume's slots, with the seal and the
+     * admission that may be under way.
+     */
+    public static GroupOrder joining(
+            Volume volume, VolumeAccess access, PlacementGroupId group, long move) {
+        List<GroupOrder> orders = opening(volume, group);
+        volume.sealing()
+                .ifPresent(seal -> orders.add(GroupOrder.SealLayer.of(group, volume.id(), seal)));
+        orders.add(admitting(access, group));
+        return new SlotOrder.OpenWhole(group, volume.id(), move, 0, orders);
+    }
+
+    static GroupOrder admitting(VolumeAccess access, PlacementGroupId group) {
+        return new GroupOrder.Admit(
+                group,
+                access.volume(),
+                access.admissionVersion(),
+                epochs(access, Access.WRITE),
+                epochs(access, Access.READ));
+    }
+
+    private static List<Epoch> epochs(VolumeAccess access, Access which) {
+        return access.held()
+                .filter(a -> access.reservationState().admitted(a) == which)
+                .map(Attachment::epoch)
+                .toList();
     }
 
     /** The size that was ordered last, if any ever was: opening a volume does not change it. */
@@ -72,15 +106,5 @@ public final class VolumeOrders {
                                 .toList());
         return group ->
                 new GroupOrder.KeepSnapshots(group, volume.id(), volume.head().value() - 1, kept);
-    }
-
-    private static List<Integer> slotsOf(Volume volume, PlacementGroupId group) {
-        List<Integer> slots = new ArrayList<>();
-        for (int slot = 0; slot < Slot.COUNT; slot++) {
-            if (volume.slots().get(slot).equals(group)) {
-                slots.add(slot);
-            }
-        }
-        return slots;
     }
 }

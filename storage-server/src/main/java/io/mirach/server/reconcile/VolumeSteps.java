@@ -1,11 +1,9 @@
 package io.mirach.server.reconcile;
 
 import io.mirach.client.routing.ClusterRouting;
-import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Epoch;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.Reservations.Access;
+import io.mirach.model.SlotBits;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -13,6 +11,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.MetaGroup;
@@ -20,19 +19,21 @@ import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.Guarded;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.UnlessRecovered;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.VolumeStep;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -121,8 +122,33 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
     @Override
     public CompletableFuture<Void> openVolume(VolumeStep.OpenVolume step) {
         Volume volume = step.volume();
-        return orderInTurn(List.of(volume), VolumeOrders::opening)
+        return orderInTurn(List.of(volume), this::opening)
                 .thenCompose(told -> logDone(told, new VolumeCommand.VolumeOpened(volume.id())));
+    }
+
+    /**
+     * A recovered group may have missed moves, so the opening sets its slots. But a clone that is
+     * made during a move gets its parent's.
+     */
+    private List<GroupOrder> opening(Volume planned, PlacementGroupId group) {
+        List<GroupOrder> orders = VolumeOrders.opening(planned, group);
+        MetaState state = meta.state();
+        if (!state.moves().begun()) {
+            return orders;
+        }
+        ClusterImage now = state.image().orElseThrow();
+        Volume volume = now.volumes().get(planned.id());
+        return volume == null
+                        || !volume.slots().contains(group)
+                        || state.moves().moveOf(now, volume).isPresent()
+                ? orders
+                : List.of(
+                        new SlotOrder.OpenWhole(
+                                group,
+                                volume.id(),
+                                now.version(),
+                                SlotBits.in(volume, group),
+                                orders));
     }
 
     @Override
@@ -183,26 +209,9 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
     public CompletableFuture<Void> admit(VolumeStep.Admit step) {
         Volume volume = step.volume();
         VolumeAccess access = step.access();
-        List<Epoch> readWrite = epochs(access, Access.WRITE);
-        List<Epoch> readOnly = epochs(access, Access.READ);
-        return orderGroups(
-                        volume,
-                        group ->
-                                new GroupOrder.Admit(
-                                        group,
-                                        volume.id(),
-                                        access.admissionVersion(),
-                                        readWrite,
-                                        readOnly))
+        return orderGroups(volume, group -> VolumeOrders.admitting(access, group))
                 .handle((told, failure) -> installed(volume, access, told, failure))
                 .thenCompose(logged -> logged);
-    }
-
-    private static List<Epoch> epochs(VolumeAccess access, Access which) {
-        return access.held()
-                .filter(a -> access.reservationState().admitted(a) == which)
-                .map(Attachment::epoch)
-                .toList();
     }
 
     private CompletableFuture<Void> installed(
@@ -258,17 +267,30 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
         Map<PlacementGroupId, UUID> raftGroups = new TreeMap<>();
         List<CompletableFuture<Void>> parts = new ArrayList<>();
         for (Volume volume : volumes) {
-            for (PlacementGroupId group : new LinkedHashSet<>(volume.slots())) {
+            for (PlacementGroupId group : groupsOf(volume)) {
                 UUID raftGroup = raftGroups.computeIfAbsent(group, id -> raftGroupOf(begun, id));
+                // A fence does not wait for the target of a move that was given up.
+                BooleanSupplier isNeeded = () -> groupsOf(volume).contains(group);
                 CompletableFuture<Void> told = CompletableFuture.completedFuture(null);
                 for (GroupOrder order : orders.apply(volume, group)) {
-                    told = told.thenCompose(done -> groupOrders.log(order, raftGroup));
+                    told = told.thenCompose(done -> groupOrders.log(order, raftGroup, isNeeded));
                 }
-                parts.add(told);
+                parts.add(
+                        told.exceptionallyCompose(
+                                failure ->
+                                        isNeeded.getAsBoolean()
+                                                ? CompletableFuture.failedFuture(failure)
+                                                : CompletableFuture.completedFuture(null)));
             }
         }
         return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
                 .thenApply(done -> List.copyOf(raftGroups.values()));
+    }
+
+    private Set<PlacementGroupId> groupsOf(Volume planned) {
+        MetaState state = meta.state();
+        ClusterImage now = state.image().orElseGet(image);
+        return state.moves().groupsOf(now, now.volumes().find(planned.id()).orElse(planned));
     }
 
     private static boolean hasSameState(ClusterImage now, Volume planned) {

@@ -5,6 +5,8 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.HeldVolume;
@@ -13,6 +15,7 @@ import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.RecoveryCommand;
+import io.mirach.server.store.format.SlotState;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,20 +37,23 @@ import org.slf4j.LoggerFactory;
 public final class Stocktaking {
     private static final Logger LOG = LoggerFactory.getLogger(Stocktaking.class);
 
-    /** What the groups have said of one volume so far. */
-    private record Stock(Map<PlacementGroupId, Long> slotBits, Set<HeldVolume> held) {
-        Stock() {
-            this(new TreeMap<>(), new LinkedHashSet<>());
+    /** What the groups have said so far. */
+    private record Stock(Map<VolumeId, Set<HeldVolume>> held, SlotClaims slots) {
+        Set<HeldVolume> of(VolumeId volume) {
+            return held.computeIfAbsent(volume, id -> new LinkedHashSet<>());
         }
     }
 
     private final Function<HeldVolumes.Query, CompletableFuture<HeldVolumes>> groups;
     private final Function<MetaCommand, CompletableFuture<MetaReply>> log;
+    private final Function<GroupOrder, CompletableFuture<Void>> orders;
     private final AtomicBoolean underWay = new AtomicBoolean();
 
     public Stocktaking(
             Function<HeldVolumes.Query, CompletableFuture<HeldVolumes>> groups,
-            Function<MetaCommand, CompletableFuture<MetaReply>> log) {
+            Function<MetaCommand, CompletableFuture<MetaReply>> log,
+            Function<GroupOrder, CompletableFuture<Void>> orders) {
+        this.orders = orders;
         this.groups = groups;
         this.log = log;
     }
@@ -66,7 +72,8 @@ public final class Stocktaking {
         if (state.recovery().filter(recovery -> !recovery.stockTaken()).isPresent()
                 && awaited(state.image().orElseThrow(), seen).isEmpty()
                 && underWay.compareAndSet(false, true)) {
-            take(state.image().orElseThrow())
+            stopMoves(state)
+                    .thenCompose(stopped -> take(state.image().orElseThrow()))
                     .whenComplete(
                             (done, failure) -> {
                                 if (failure != null) {
@@ -79,39 +86,53 @@ public final class Stocktaking {
         }
     }
 
+    /** Else a cutover could take slots from a group that has answered already. */
+    private CompletableFuture<?> stopMoves(MetaState state) {
+        ClusterImage image = state.image().orElseThrow();
+        return inTurn(
+                state.moves().begun()
+                        ? image.placementGroups().keySet()
+                        : Set.<PlacementGroupId>of(),
+                group ->
+                        orders.apply(
+                                new SlotOrder.StopMoves(
+                                        group,
+                                        0,
+                                        MetaGeneration.of(image.metaGroupId()),
+                                        Long.MAX_VALUE)));
+    }
+
     /** One request at a time. */
     public CompletableFuture<?> take(ClusterImage image) {
-        Map<VolumeId, Stock> all = new TreeMap<>();
+        Stock all = new Stock(new TreeMap<>(), new SlotClaims());
         // Of volumes that were created since the recovery, the groups have yet to hear.
         image.volumes().keySet().stream()
                 .filter(id -> id.value() < MetaGeneration.of(image.metaGroupId()))
-                .forEach(id -> all.put(id, new Stock()));
+                .forEach(all::of);
         return inTurn(image.placementGroups().keySet(), group -> ask(group, 0, all))
                 .thenCompose(
                         asked ->
                                 inTurn(
-                                        all.entrySet(),
+                                        all.held().entrySet(),
                                         each ->
                                                 logged(
                                                         new RecoveryCommand.AdoptVolume(
                                                                 each.getKey(),
-                                                                each.getValue().slotBits(),
-                                                                List.copyOf(
-                                                                        each.getValue().held())))))
+                                                                all.slots().slotBits(each.getKey()),
+                                                                List.copyOf(each.getValue())))))
                 .thenCompose(adopted -> logged(new RecoveryCommand.StockTaken()));
     }
 
-    private CompletableFuture<HeldVolumes> ask(
-            PlacementGroupId group, long after, Map<VolumeId, Stock> all) {
+    private CompletableFuture<HeldVolumes> ask(PlacementGroupId group, long after, Stock all) {
         return groups.apply(new HeldVolumes.Query(group, after))
                 .thenCompose(
                         page -> {
                             long last = after;
                             for (HeldVolumes.Entry entry : page.volumes()) {
-                                Stock stock =
-                                        all.computeIfAbsent(entry.volume(), id -> new Stock());
-                                stock.slotBits().put(group, entry.slotBits());
-                                stock.held().add(entry.held());
+                                if (entry.slots().phase() != SlotState.Phase.GONE) {
+                                    all.slots().add(group, entry);
+                                    all.of(entry.volume()).add(entry.held());
+                                }
                                 last = entry.volume().value();
                             }
                             return page.more()

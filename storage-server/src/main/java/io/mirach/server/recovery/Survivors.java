@@ -126,7 +126,7 @@ public record Survivors(
     }
 
     /** Fails as {@link #requireSurvivor}. */
-    public MetaRebuild rebuild(Caller caller, String action, long nowMs) {
+    public MetaRebuild rebuild(Caller caller, String action, long nowMs, int level) {
         Replica survivor = requireSurvivor();
         Optional<Trust> trust =
                 answers.values().stream()
@@ -148,7 +148,8 @@ public record Survivors(
                 survivor,
                 topology(),
                 trust,
-                AuditEvent.of(caller, action, detail, ErrorCode.OK.name(), nowMs));
+                AuditEvent.of(caller, action, detail, ErrorCode.OK.name(), nowMs),
+                Optional.of(level));
     }
 
     /** A line for each replica, each member without one, and each node that did not answer. */

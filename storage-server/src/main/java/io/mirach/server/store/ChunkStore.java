@@ -15,6 +15,7 @@ import io.mirach.server.store.cache.RecordVersion;
 import io.mirach.server.store.copy.BlockCopies;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.copy.ChangeJournal;
+import io.mirach.server.store.copy.LayerReads;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.defrag.ChangedRegions;
 import io.mirach.server.store.defrag.Defragmenter;
@@ -99,7 +100,7 @@ public final class ChunkStore implements AutoCloseable {
     private final SealedViews views;
     private final RecordReader records;
     private final ChainReader reader;
-    private final BlockCopies copies;
+
     private final InPlaceCopy inPlace;
     private final DeletedBlocks deleted;
     private final LoggedStripes stripes;
@@ -155,7 +156,7 @@ public final class ChunkStore implements AutoCloseable {
                         cached,
                         segments,
                         rewrites::clientReads);
-        this.copies = new BlockCopies(family, segments);
+
         this.patches = new PatchReader(family, stripes, segments);
         // The batch uses it only while the column family is open.
         ColumnFamilyHandle handle = family.call("begin", (db, open) -> open);
@@ -375,7 +376,11 @@ public final class ChunkStore implements AutoCloseable {
      * @throws DamagedBlockException if it is not intact here either
      */
     public Optional<BlockCopy> copy(LayerId layer, long block) {
-        return copies.of(layer, block);
+        return new BlockCopies(family, segments).of(layer, block);
+    }
+
+    public LayerReads layerReads() {
+        return new LayerReads(family);
     }
 
     public ChainReader reader() {

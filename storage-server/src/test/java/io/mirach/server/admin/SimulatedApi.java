@@ -12,6 +12,7 @@ import io.mirach.server.admin.node.DiskAdmin;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.admin.node.RecoveryAdmin;
 import io.mirach.server.admin.node.ScrubAdmin;
+import io.mirach.server.admin.pool.MoveAdmin;
 import io.mirach.server.admin.pool.PoolAdmin;
 import io.mirach.server.admin.volume.CloneAdmin;
 import io.mirach.server.admin.volume.SnapshotAdmin;
@@ -76,6 +77,10 @@ public final class SimulatedApi {
 
     public PoolAdmin pools() {
         return admin.poolAdmin();
+    }
+
+    public MoveAdmin moves() {
+        return admin.moveAdmin();
     }
 
     public AlertAdmin alerts() {

@@ -35,6 +35,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -422,7 +423,8 @@ class ChangesModelTest {
                                             range,
                                             1 + random.nextInt(8),
                                             false,
-                                            Optional.of(from.layer())))
+                                            Optional.of(from.layer()),
+                                            OptionalLong.empty()))
                             .join();
             assertThat(reply.coveredEndBlock()).isGreaterThan(block);
             reply.allocated()

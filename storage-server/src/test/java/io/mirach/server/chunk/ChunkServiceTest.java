@@ -26,6 +26,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
@@ -255,6 +256,16 @@ class ChunkServiceTest {
         assertThat(failure(service.write(anyWrite(4)))).isEqualTo(ErrorCode.NO_SPACE);
         nowNanos++;
         await(service.write(anyWrite(4)));
+    }
+
+    @Test
+    void aFullGroupDoesNotFailAWriteForASlotThatHasLeft() {
+        served.peerRoom.heard(new UUID(3, 3), Set.of(Replica.GROUP), WriteGate.FULL);
+        assertThat(failure(service.write(anyWrite(1)))).isEqualTo(ErrorCode.NO_SPACE);
+
+        await(service.order(new SlotOrder.Place(PG, Commands.VOLUME, 9, ~1L, true)));
+
+        assertThat(failure(service.write(anyWrite(1)))).isEqualTo(ErrorCode.WRONG_PG);
     }
 
     @Test

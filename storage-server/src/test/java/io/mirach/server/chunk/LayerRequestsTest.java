@@ -31,6 +31,7 @@ import io.netty.buffer.ByteBufUtil;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -95,7 +96,8 @@ class LayerRequestsTest {
                         new BlockRange(0, 256),
                         10,
                         false,
-                        Optional.empty());
+                        Optional.empty(),
+                        OptionalLong.empty());
         assertThat(await(service.blockStatus(status)).allocated())
                 .containsExactly(new BlockRange(0, 1));
         assertThat(failure(service.read(snapshotRead(next)))).isEqualTo(ErrorCode.UNKNOWN_LAYER);

@@ -28,6 +28,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -99,7 +100,8 @@ public final class ServedVolume implements AutoCloseable {
                 new BlockRange(firstBlock, count),
                 maxRuns,
                 false,
-                Optional.empty());
+                Optional.empty(),
+                OptionalLong.empty());
     }
 
     public static <T> T await(CompletableFuture<T> future) {

@@ -1,7 +1,9 @@
 package io.mirach.server.chunk;
 
+import io.mirach.model.SlotBits;
 import io.mirach.model.VolumeId;
 import io.mirach.server.metadata.HeldVolume;
+import io.mirach.server.store.format.VolumeRecord;
 import io.netty.buffer.ByteBuf;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -17,10 +19,41 @@ public final class SimulatedChunks {
     }
 
     public static String nameOf(ByteBuf command) {
-        return ChunkCommandCodec.decode(command.slice()).getClass().getSimpleName();
+        ChunkCommand decoded = ChunkCommandCodec.decode(command.slice());
+        return (decoded instanceof ChunkCommand.OfSlots slots ? slots.command() : decoded)
+                .getClass()
+                .getSimpleName();
     }
 
     public static Stream<String> commandNames() {
-        return Stream.of(ChunkCommand.class.getPermittedSubclasses()).map(Class::getSimpleName);
+        return Stream.of(ChunkCommand.class, SlotCommand.class)
+                .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+                .filter(type -> type != ChunkCommand.OfSlots.class)
+                .map(Class::getSimpleName);
+    }
+
+    /** The slots in which a volume's own layers have any block. */
+    public static long heldSlots(ChunkStateMachine machine, VolumeRecord volume) {
+        return machine.tables().layersOf(volume.volume()).stream()
+                .flatMap(
+                        layer ->
+                                machine
+                                        .store()
+                                        .layerReads()
+                                        .extents(
+                                                layer,
+                                                volume.blocksPerExtent(),
+                                                SlotBits.ALL,
+                                                0,
+                                                Integer.MAX_VALUE)
+                                        .records()
+                                        .entrySet()
+                                        .stream())
+                .filter(
+                        each ->
+                                !each.getValue().present().isEmpty()
+                                        || !each.getValue().zero().isEmpty())
+                .mapToLong(each -> SlotBits.ofExtent(each.getKey()))
+                .reduce(0, (one, other) -> one | other);
     }
 }

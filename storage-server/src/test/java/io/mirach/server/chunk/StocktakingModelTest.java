@@ -177,7 +177,8 @@ class StocktakingModelTest {
                                 old.metaReplicas().replicas().get(0),
                                 old.topology(),
                                 Optional.empty(),
-                                AuditEvent.of(Caller.local("root", "node-1"), "", "", "", 0))
+                                AuditEvent.of(Caller.local("root", "node-1"), "", "", "", 0),
+                                Optional.empty())
                         .applyTo(survivor, Assertions::fail);
         new Stocktaking(
                         query ->
@@ -191,7 +192,8 @@ class StocktakingModelTest {
                                     .isEqualTo(once.image().orElseThrow().volumes());
                             assertThat(state.recovery()).isEqualTo(once.recovery());
                             return CompletableFuture.completedFuture(again);
-                        })
+                        },
+                        order -> CompletableFuture.failedFuture(new AssertionError(order)))
                 .take(image())
                 .join();
         follow();

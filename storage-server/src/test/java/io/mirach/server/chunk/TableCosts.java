@@ -6,6 +6,7 @@ import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.format.LayerWork;
+import io.mirach.server.store.format.SlotState;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.read.StoredTables;
@@ -81,7 +82,15 @@ public final class TableCosts {
                         older -> named.add(new SnapshotRecord(volume, older.value(), older)));
                 newest = Optional.of(layer);
             }
-            records.add(new VolumeRecord(volume, newest.orElseThrow(), 4 << 20, 1L << 40, -1L, 0));
+            records.add(
+                    new VolumeRecord(
+                            volume,
+                            newest.orElseThrow(),
+                            4 << 20,
+                            1L << 40,
+                            -1L,
+                            0,
+                            SlotState.NEVER_MOVED));
         }
         return new StoredTables(records, layers, named, List.of());
     }

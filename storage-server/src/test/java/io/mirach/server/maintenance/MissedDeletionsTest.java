@@ -17,6 +17,7 @@ import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
 import io.mirach.server.placement.LeaderView;
@@ -43,7 +44,12 @@ class MissedDeletionsTest {
     private boolean refuses;
     private long nanos;
     private final MissedDeletions deletions =
-            new MissedDeletions(() -> state, this::answer, this::log, () -> nanos);
+            new MissedDeletions(
+                    () -> state,
+                    this::answer,
+                    this::log,
+                    () -> nanos,
+                    (known, group, held) -> CompletableFuture.completedFuture(null));
 
     @BeforeEach
     void createAndDelete() {
@@ -86,7 +92,10 @@ class MissedDeletionsTest {
         long id = query.after() + 1;
         return CompletableFuture.completedFuture(
                 new HeldVolumes(
-                        List.of(new HeldVolumes.Entry(new VolumeId(id), -1, null)), id < held));
+                        List.of(
+                                new HeldVolumes.Entry(
+                                        new VolumeId(id), -1, null, Optional.empty())),
+                        id < held));
     }
 
     private CompletableFuture<Void> log(GroupOrder order) {
@@ -164,7 +173,8 @@ class MissedDeletionsTest {
                         state.backups(),
                         state.events(),
                         MetaState.EMPTY.hostSecrets(),
-                        MetaState.EMPTY.alerts());
+                        MetaState.EMPTY.alerts(),
+                        SlotMoves.NONE);
         tend();
         assertThat(orders).isEmpty();
     }

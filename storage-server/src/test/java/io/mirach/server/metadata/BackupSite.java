@@ -282,7 +282,8 @@ final class BackupSite {
                                 image().metaReplicas().replicas().get(0),
                                 image().topology(),
                                 Optional.empty(),
-                                AuditEvent.of(Caller.local("root", "node-1"), "", "", "", nowMs))
+                                AuditEvent.of(Caller.local("root", "node-1"), "", "", "", nowMs),
+                                Optional.empty())
                         .applyTo(state, Assertions::fail));
         settle();
     }

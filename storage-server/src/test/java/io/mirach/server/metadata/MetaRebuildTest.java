@@ -39,7 +39,8 @@ class MetaRebuildTest {
                         map.metaReplicas().replicas().get(0),
                         heard.image().orElseThrow().topology(),
                         newest,
-                        AuditEvent.of(Caller.local("root", "node-1"), "", "", "", 0))
+                        AuditEvent.of(Caller.local("root", "node-1"), "", "", "", 0),
+                        Optional.empty())
                 .applyTo(survivor, Assertions::fail);
     }
 

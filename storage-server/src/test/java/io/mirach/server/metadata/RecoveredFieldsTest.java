@@ -160,7 +160,8 @@ class RecoveredFieldsTest {
                                 SURVIVOR,
                                 image.topology(),
                                 Optional.empty(),
-                                AuditEvent.of(Caller.local("root", NAME), "", "", "", NUMBER))
+                                AuditEvent.of(Caller.local("root", NAME), "", "", "", NUMBER),
+                                Optional.empty())
                         .applyTo(before, Assertions::fail);
         HeldVolume held =
                 new HeldVolume(

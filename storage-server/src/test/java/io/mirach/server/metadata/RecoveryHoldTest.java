@@ -26,6 +26,7 @@ import io.mirach.server.backup.Dispatch;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeAgenda;
 import io.mirach.server.placement.VolumeStep;
@@ -146,7 +147,7 @@ class RecoveryHoldTest {
     }
 
     private RecoveryHold hold() {
-        return RecoveryHold.of(site.image(), site.state.recovery());
+        return RecoveryHold.of(site.image(), site.state.recovery(), SlotMoves.NONE);
     }
 
     private List<Step> plan(RecoveryHold hold) {

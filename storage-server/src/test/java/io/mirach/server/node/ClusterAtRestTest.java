@@ -41,6 +41,7 @@ import io.mirach.server.TestRecords;
 import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.SealTerms;
 import io.mirach.server.cluster.map.ClusterMap;
@@ -59,6 +60,7 @@ import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.move.MoveDriver;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeStep;
@@ -150,6 +152,16 @@ class ClusterAtRestTest {
                                 map::image, connections, loops.next(), RoutingConfig.DEFAULT));
         final ClusterService service =
                 new ClusterService(MetaFixtures.node(1), map, meta, observations, terms, clock);
+        final MoveDriver moves =
+                new MoveDriver(
+                        meta,
+                        new GroupOrders(
+                                new ClusterRouting(
+                                        map::image,
+                                        connections,
+                                        loops.next(),
+                                        RoutingConfig.DEFAULT)),
+                        observations);
         final MetaLeadership leadership =
                 new MetaLeadership(
                         observations,
@@ -172,10 +184,15 @@ class ClusterAtRestTest {
                                                 new HeldVolumes(
                                                         List.of(
                                                                 new HeldVolumes.Entry(
-                                                                        VM1, -1, null)),
+                                                                        VM1,
+                                                                        -1,
+                                                                        null,
+                                                                        Optional.empty())),
                                                         false)),
                                 this::order,
-                                () -> nanos()),
+                                () -> nanos(),
+                                moves::tidy),
+                        moves,
                         new SealTerms(() -> nanos()),
                         new InProcessCluster(folder, 1).config(0),
                         clock,
@@ -313,7 +330,7 @@ class ClusterAtRestTest {
                             List.of(new RenewAttachments.Held(VM1, epoch)),
                             ClusterLevel.TOLD));
         }
-        List<Step> steps = leader.leadership.plan(image(), Optional.empty());
+        List<Step> steps = leader.leadership.plan(MetaFixtures.stateOf(image(), Optional.empty()));
         steps.forEach(this::take);
         return steps;
     }
@@ -465,9 +482,11 @@ class ClusterAtRestTest {
                                 leader.hear(
                                         Opcode.HEARTBEAT, heartbeat(node, image.metaGroupId())));
         return leader.leadership.plan(
-                image,
-                Optional.of(
-                        new MetaRecovery("node-1", begunAtMs, stockTaken, checkedAtMs, Map.of())));
+                MetaFixtures.stateOf(
+                        image,
+                        Optional.of(
+                                new MetaRecovery(
+                                        "node-1", begunAtMs, stockTaken, checkedAtMs, Map.of()))));
     }
 
     private void duty(String node, NodeDuty duty) {

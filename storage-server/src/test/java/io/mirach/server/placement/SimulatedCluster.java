@@ -63,6 +63,10 @@ public final class SimulatedCluster {
         return state.image().orElseThrow();
     }
 
+    MetaState state() {
+        return state;
+    }
+
     public void log(MetaCommand command) {
         MetaTransition done = MetaTransition.apply(state, command);
         done.reply().orThrow();

@@ -38,6 +38,7 @@ import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
@@ -164,7 +165,8 @@ public final class MapCosts {
                 Backups.NONE,
                 EventLog.EMPTY,
                 MetaState.EMPTY.hostSecrets(),
-                MetaState.EMPTY.alerts());
+                MetaState.EMPTY.alerts(),
+                SlotMoves.NONE);
     }
 
     private void measure() throws Exception {

@@ -59,6 +59,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.assertj.core.api.ThrowableAssert;
 import org.junit.jupiter.api.AfterAll;
@@ -351,7 +352,8 @@ class PermissionsIT {
                             new BlockRange(0, 1),
                             1,
                             false,
-                            Optional.of(snapshot));
+                            Optional.of(snapshot),
+                            OptionalLong.empty());
             assertThat(
                             codeOf(
                                     () ->

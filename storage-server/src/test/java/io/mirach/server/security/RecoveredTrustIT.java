@@ -173,7 +173,8 @@ class RecoveredTrustIT {
                                 .orElseThrow(),
                         topology,
                         trust,
-                        AuditEvent.of(Caller.local("root", "node-1"), "recover", "", "OK", nowMs));
+                        AuditEvent.of(Caller.local("root", "node-1"), "recover", "", "OK", nowMs),
+                        Optional.empty());
         Json.mapper().writeValue(dataDir.resolve("meta-recovery.json").toFile(), order);
         ReplicaFiles.open(dataDir.resolve("raft"))
                 .retire(topology.metaGroupId(), order.metaGroupId(), Instant.now());

@@ -38,6 +38,8 @@ final class Commands {
                     evict-gateway order-host withdraw-host record-events unless-recovered
                     order-host-with-secrets take-over reserve
                     add-alert remove-alert test-alert alert-tested alert-begun alert-attempted
+                    OpenWhole BeginMove Freeze Place StopMoves PutPage PutWindows Open Purge
+                    begin-move advance-move change-pool retire-groups remove-pool remove-group
                     """);
 
     /** They need HTTP, keys, a gateway process, a backup store or an older level. */

@@ -8,6 +8,7 @@ import io.mirach.client.SimulatedClients;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
+import io.mirach.model.PlacementGroup;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
@@ -31,6 +32,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A real client that attaches volumes, and checks all that it reads. */
 final class Guest {
@@ -272,22 +274,61 @@ final class Guest {
     }
 
     private void read(Volume volume, OpenSnapshot open, int first, int count) {
-        ByteBuf data =
-                await(
-                        open.read(offset(first), count * Block.BYTES),
-                        () ->
-                                cluster.map()
-                                        .volumes()
-                                        .find(volume.id())
-                                        .filter(Volume::exists)
-                                        .flatMap(now -> now.snapshot(open.id()))
-                                        .filter(Snapshot::visible)
-                                        .isEmpty());
+        BooleanSupplier isGone =
+                () ->
+                        cluster.map()
+                                .volumes()
+                                .find(volume.id())
+                                .filter(Volume::exists)
+                                .flatMap(now -> now.snapshot(open.id()))
+                                .filter(Snapshot::visible)
+                                .isEmpty();
+        List<UUID> before = raftGroups();
+        ByteBuf data = await(open.read(offset(first), count * Block.BYTES), isGone);
+        List<Integer> written = new ArrayList<>();
         checkBlocks(
                 data,
                 open,
                 first,
-                (block, value) -> model.of(volume).readSnapshot(open.id(), block, value));
+                (block, value) -> {
+                    model.of(volume).readSnapshot(open.id(), block, value);
+                    if (value != BlockHistory.ZEROES) {
+                        written.add(block);
+                    }
+                });
+        if (!written.isEmpty()) {
+            VolumeIo.Allocation told =
+                    await(open.allocation(offset(first), offset(count), count), isGone);
+            world.check(
+                    !raftGroups().equals(before)
+                            || written.stream()
+                                    .allMatch(
+                                            block ->
+                                                    block >= told.coveredEndBlock()
+                                                            || told.allocated().stream()
+                                                                    .anyMatch(
+                                                                            run ->
+                                                                                    run.firstBlock()
+                                                                                                    <= block
+                                                                                            && block
+                                                                                                    < run
+                                                                                                            .endBlock())),
+                    () ->
+                            open.name()
+                                    + " has the blocks "
+                                    + written
+                                    + ", but its status is "
+                                    + told);
+        }
+    }
+
+    /** They change with each recovery. */
+    private List<UUID> raftGroups() {
+        return Stream.concat(
+                        Stream.of(cluster.map().metaGroupId()),
+                        cluster.map().placementGroups().values().stream()
+                                .map(PlacementGroup::raftGroupId))
+                .toList();
     }
 
     /** Takes the data. */

@@ -13,6 +13,8 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.move.SlotMove;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.simulation.world.FakeGroup;
 import io.mirach.server.simulation.world.FakeRaft;
 import io.mirach.server.simulation.world.World;
@@ -256,6 +258,7 @@ final class Model {
     private final Tally tally;
     private final Map<VolumeId, Content> volumes = new TreeMap<>();
     private final Map<Long, Cut> cuts = new HashMap<>();
+    private final SlotHolders holders = new SlotHolders();
     private MetaState state = MetaState.EMPTY;
     private long time;
 
@@ -286,12 +289,22 @@ final class Model {
         if (map.version() < before.version()) {
             return;
         }
+        MetaState earlier = state;
         state = next;
+
+        earlier.moves().underWay().values().stream()
+                .filter(
+                        move ->
+                                SlotHolders.isOpen(move)
+                                        && !next.moves().underWay().containsKey(move.root()))
+                .forEach(move -> interrupted(before, move));
         if (!map.metaGroupId().equals(before.metaGroupId())) {
+            holders.metaRecovered(earlier);
             metaRecovered(raft.group(map.metaGroupId()).orElseThrow().baseIndex());
         }
         map.volumes().values().forEach(volume -> follow(volume, index));
         if (hasTakenStock()) {
+            holders.stockTaken();
             map.volumes().values().stream()
                     .filter(volume -> of(volume).unsettled && !Rest.isBusy(volume))
                     .forEach(volume -> settle(of(volume)));
@@ -310,7 +323,9 @@ final class Model {
         Content content = volumes.get(volume.id());
         if (content == null) {
             content = created(volume);
-        } else if (volume.equals(content.last)) {
+        } else if (volume.equals(content.last.withSlots(volume.slots()))) {
+            // A move is no order that a recovery may lose.
+            content.last = volume;
             return;
         }
         Volume before = content.last;
@@ -376,6 +391,20 @@ final class Model {
         seal.base().ifPresent(base -> content.copy(content.snapshot(base.snapshot())));
     }
 
+    /** The target may get the slots before all of its replicas have the snapshots. */
+    private void interrupted(ClusterImage map, SlotMove move) {
+        SlotMoves.family(map, move.root())
+                .forEach(
+                        volume ->
+                                of(volume)
+                                        .snapshots
+                                        .values()
+                                        .forEach(
+                                                each ->
+                                                        each.sealedAtIndexOf.remove(
+                                                                move.target())));
+    }
+
     private void metaRecovered(long survivedIndex) {
         for (Content content : volumes.values()) {
             boolean affected = content.changedAtIndex > survivedIndex || Rest.isBusy(content.last);
@@ -424,10 +453,7 @@ final class Model {
         world.trace(group.id() + " has lost entries");
         for (Content content : volumes.values()) {
             for (int block : BLOCKS) {
-                if (content.last
-                        .placementGroupOfExtent(
-                                (long) block * Block.BYTES / content.last.extentBytes())
-                        .equals(group.id())) {
+                if (holders.include(state, content.last.id(), block, group.id())) {
                     content.lose(block);
                     content.snapshots.values().stream()
                             .filter(

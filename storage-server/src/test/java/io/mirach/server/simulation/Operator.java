@@ -120,16 +120,7 @@ final class Operator {
         switch (world.random().nextInt(5)) {
             case 0 -> setDuty(node.name(), NodeDuty.State.DRAINING);
             case 1 -> drainDisk(node.name(), world.oneOf(node.disks()), true);
-            case 2 ->
-                    cluster.order(
-                            "create a pool",
-                            api ->
-                                    api.pools()
-                                            .create(
-                                                    new CreatePoolRequest(
-                                                            "second",
-                                                            world.oneOf(List.of(3, LARGEST_GROUP)),
-                                                            groups(1))));
+            case 2 -> createPool();
             case 3 -> cluster.order("add groups", api -> api.pools().set(Pool.DEFAULT, groups(4)));
             default ->
                     cluster.order(
@@ -143,6 +134,18 @@ final class Operator {
                                                                             Layout.Levelling
                                                                                     .values())))));
         }
+    }
+
+    void createPool() {
+        cluster.order(
+                "create a pool",
+                api ->
+                        api.pools()
+                                .create(
+                                        new CreatePoolRequest(
+                                                "second",
+                                                world.oneOf(List.of(3, LARGEST_GROUP)),
+                                                groups(world.random().nextInt(1, 3)))));
     }
 
     private static PoolSettings groups(int count) {
@@ -257,6 +260,12 @@ final class Operator {
         cluster.map().placementGroups().values().forEach(this::recover);
         cluster.map().volumes().values().forEach(this::freeForDriver);
         cluster.disks.scrubIfDamaged();
+        if (Layout.of(cluster.map()).levelling() != Layout.Levelling.ON
+                && Rest.awaitsMoves(cluster.model.state())) {
+            cluster.order(
+                    "resume levelling",
+                    api -> api.pools().setLevelling(new LevellingRequest(Layout.Levelling.ON)));
+        }
         if (cluster.model
                 .state()
                 .recovery()

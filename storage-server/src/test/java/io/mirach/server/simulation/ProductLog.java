@@ -52,6 +52,9 @@ final class ProductLog extends AppenderBase<ILoggingEvent> {
             return;
         }
         tally.logged(event.getFormattedMessage());
+        if (event.getFormattedMessage().contains(" differ in block ")) {
+            world.fail(new AssertionError(event.getFormattedMessage()));
+        }
         world.remark(event.getLevel() + " " + event.getFormattedMessage());
         if (event.getThrowableProxy() instanceof ThrowableProxy proxy) {
             Throwable cause = FutureFailure.cause(proxy.getThrowable());

@@ -11,6 +11,7 @@ import io.mirach.model.Pool;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -18,9 +19,12 @@ import io.mirach.raft.Members;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.SimulatedChunks;
+import io.mirach.server.chunk.VolumeState;
 import io.mirach.server.metadata.HeldVolume;
 import io.mirach.server.metadata.MetaRecovery;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.simulation.world.World;
@@ -28,6 +32,7 @@ import io.mirach.server.store.copy.SimulatedExports;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.copy.StatePage;
 import io.mirach.server.store.failure.DamagedBlockException;
+import io.mirach.server.store.format.SlotState;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,6 +68,51 @@ final class Rest {
         return volume.state() != Volume.State.AVAILABLE
                 || volume.sealing().isPresent()
                 || volume.lifecycle().size().pendingBytes().isPresent();
+    }
+
+    static boolean awaitsMoves(MetaState state) {
+        return !state.moves().poolChanges().isEmpty()
+                || !state.moves().retirement().groups().isEmpty();
+    }
+
+    /**
+     * Whether no group has anything of a volume but its slots. After a recovery that takes minutes.
+     */
+    static boolean hasNoLeftovers(SimulatedCluster cluster) {
+        ClusterImage map = cluster.map();
+        return map.placementGroups().values().stream()
+                .allMatch(
+                        group ->
+                                cluster.raft.group(group.raftGroupId()).stream()
+                                        .flatMap(log -> log.machines().values().stream())
+                                        .map(ChunkStateMachine.class::cast)
+                                        .allMatch(
+                                                machine ->
+                                                        map.volumes().values().stream()
+                                                                .allMatch(
+                                                                        volume ->
+                                                                                hasOnly(
+                                                                                        machine,
+                                                                                        volume,
+                                                                                        SlotBits.in(
+                                                                                                volume,
+                                                                                                group
+                                                                                                        .id())))));
+    }
+
+    private static boolean hasOnly(ChunkStateMachine machine, Volume volume, long slotBits) {
+        return machine.tables()
+                .volume(volume.id())
+                .map(VolumeState::volume)
+                .map(
+                        held ->
+                                held.slotBits() == slotBits
+                                        && held.slots().phase()
+                                                == (slotBits == 0
+                                                        ? SlotState.Phase.GONE
+                                                        : SlotState.Phase.SETTLED)
+                                        && held.servesAll(SimulatedChunks.heldSlots(machine, held)))
+                .orElse(true);
     }
 
     private void require(boolean holds, String otherwise, Object subject) {
@@ -125,6 +175,22 @@ final class Rest {
                     "an admission is under way",
                     volume.name());
         }
+        SlotMoves moves = cluster.model.state().moves();
+        require(
+                moves.underWay().isEmpty() && !awaitsMoves(cluster.model.state()),
+                "slots are moving",
+                moves);
+        moves.retirement()
+                .removed()
+                .forEach(
+                        (id, name) ->
+                                require(
+                                        cluster.raft
+                                                .group(id)
+                                                .filter(group -> !group.machines().isEmpty())
+                                                .isEmpty(),
+                                        "a removed group has replicas",
+                                        name));
         require(!cluster.disks.haveDamage(), "blocks are still damaged", "on some disk");
         if (unfinished.isEmpty()) {
             map.placementGroups().values().forEach(this::compareWithMap);
@@ -177,6 +243,16 @@ final class Rest {
                     held.keySet());
             for (Volume volume : map.volumes().values()) {
                 HeldVolume found = held.get(volume.id());
+                long slotBits = SlotBits.in(volume, group.id());
+                require(
+                        slotBits == 0
+                                || ((ChunkStateMachine) machine)
+                                        .tables()
+                                        .volume(volume.id())
+                                        .filter(state -> state.volume().slotBits() == slotBits)
+                                        .isPresent(),
+                        group.id() + " serves other slots than the map says",
+                        volume.name());
                 Set<Long> layers =
                         Stream.concat(
                                         Stream.of(volume.head().value()),

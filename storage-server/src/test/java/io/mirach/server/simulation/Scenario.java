@@ -48,6 +48,9 @@ final class Scenario {
         cluster.form(
                 folder, isOld ? world.random().nextInt(ClusterLevel.NEWEST) : ClusterLevel.NEWEST);
         awaitRest(() -> true);
+        if (world.chance(0.2)) {
+            operator.createPool();
+        }
         List<Guest> guests = List.of(new Guest(cluster, "g1"), new Guest(cluster, "g2"));
         SimulatedProcess owners = new SimulatedProcess(world, "owner");
         Map<String, Runnable> users =
@@ -59,6 +62,7 @@ final class Scenario {
                                         owner::act,
                                         "the second owner",
                                         owner::act));
+        users.put("the mover", new Mover(cluster)::act);
         List<Guest> clients = new ArrayList<>(guests);
         if (hasSharers) {
             Sharers sharers = new Sharers(cluster);
@@ -76,6 +80,9 @@ final class Scenario {
             cluster.disks.checkpointRepairs();
         }
         awaitRest(cluster.network::isCalm);
+        if (world.chance(0.3)) {
+            awaitRest(() -> Rest.hasNoLeftovers(cluster));
+        }
         if (isOld) {
             storming = true;
             work(guests.get(0).process.name(), guests.get(0).process, guests.get(0)::act);

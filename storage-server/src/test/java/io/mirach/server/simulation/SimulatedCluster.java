@@ -12,6 +12,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.server.admin.SimulatedApi;
+import io.mirach.server.chunk.ChunkReply;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.SimulatedChunks;
 import io.mirach.server.metadata.MetaCommand;
@@ -111,6 +112,9 @@ final class SimulatedCluster implements FakeRaft.Observer {
                                 + ": "
                                 + replies.get(i));
                 tally.commands.add(name);
+                if (name.equals("Open") && ((ChunkReply) replies.get(i)).code() == ErrorCode.OK) {
+                    tally.moved();
+                }
             }
         }
         if (machine instanceof MetadataStateMachine meta) {

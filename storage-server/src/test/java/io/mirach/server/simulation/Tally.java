@@ -25,7 +25,8 @@ final class Tally {
         FILLED("filled a disk", 16),
         REPAIRED("repaired blocks", 30),
         UNREADABLE("rebuilt a replica with damaged records", 100),
-        RAISED("raised the level", 16);
+        RAISED("raised the level", 16),
+        MOVED("moved slots", 4);
 
         private final String words;
         // One of so many seeds must reach it.
@@ -49,6 +50,7 @@ final class Tally {
     private final Map<Reached, Integer> seedsThat = new EnumMap<>(Reached.class);
     private final Set<Reached> ofSeed = EnumSet.noneOf(Reached.class);
     private int seeds;
+    private int moves;
     private long checked;
     private long excused;
     private long checkedBeforeSeed;
@@ -89,6 +91,12 @@ final class Tally {
         reach(defragments ? Reached.DEFRAGMENTED : Reached.CLEANED);
     }
 
+    /** A group has taken over slots. */
+    void moved() {
+        moves++;
+        reach(Reached.MOVED);
+    }
+
     private void reach(Reached what) {
         if (ofSeed.add(what)) {
             seedsThat.merge(what, 1, Integer::sum);
@@ -107,7 +115,8 @@ final class Tally {
             counts.add(seedsThat.getOrDefault(what, 0) + " " + what.words);
         }
         double share = (double) excused / (double) Math.max(1, checked + excused);
-        System.out.println("of " + seeds + " seeds, " + String.join(", ", counts));
+        System.out.println(
+                "of " + seeds + " seeds, " + String.join(", ", counts) + " (" + moves + " times)");
         System.out.printf(
                 Locale.ROOT,
                 "reads of blocks: %d checked, %d excused (%.1f %%)%n",

@@ -11,6 +11,7 @@ import io.mirach.admin.RestoreRequest;
 import io.mirach.admin.RollbackRequest;
 import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.VolumeSettings;
+import io.mirach.admin.move.MoveVolumeRequest;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Layout;
 import io.mirach.model.Protection;
@@ -72,7 +73,8 @@ final class VolumeOwner {
                     this::schedule,
                     this::set,
                     this::protect,
-                    this::detach);
+                    this::detach,
+                    this::move);
 
     /**
      * @param owned the volumes that most of its orders name
@@ -362,6 +364,27 @@ final class VolumeOwner {
                                         IfMatch.ANY,
                                         new ProtectSnapshotRequest(
                                                 on, Optional.empty(), Optional.empty())));
+    }
+
+    private void move(Volume volume) {
+        MoveVolumeRequest request =
+                new MoveVolumeRequest(
+                        world.oneOf(
+                                Layout.of(cluster.map()).pools().keySet().stream()
+                                        .sorted()
+                                        .toList()),
+                        world.chance(0.7),
+                        world.chance(0.7));
+        if (cluster.model.state().moves().poolChangeOf(cluster.map(), volume).isPresent()
+                && world.chance(0.5)) {
+            sender.order(
+                    "cancel the move of " + volume.name(),
+                    api -> api.moves().cancel(named(volume)));
+        } else {
+            sender.order(
+                    "move " + volume.name() + " to " + request.pool(),
+                    api -> api.moves().move(named(volume), request));
+        }
     }
 
     private void detach(Volume volume) {

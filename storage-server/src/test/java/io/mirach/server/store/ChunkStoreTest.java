@@ -15,6 +15,7 @@ import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.format.LayerRecord;
+import io.mirach.server.store.format.SlotState;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.format.WriteWindow;
@@ -118,7 +119,8 @@ class ChunkStoreTest {
             batch.putBlock(layer, 257, 0x01020304, data, 0);
             batch.putDamagedBlock(layer, 258, 0x01020304, data, 0);
             batch.putZeroMarker(layer, 259);
-            batch.putVolume(new VolumeRecord(volume, layer, 65536, 1 << 20, 5, 0));
+            batch.putVolume(
+                    new VolumeRecord(volume, layer, 65536, 1 << 20, 5, 0, SlotState.NEVER_MOVED));
             batch.putLayer(
                     new LayerRecord(
                             layer, volume, Optional.of(new LayerId(99)), true, Optional.empty()));

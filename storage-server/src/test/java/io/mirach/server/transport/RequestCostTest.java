@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -106,7 +107,8 @@ class RequestCostTest {
                         new BlockRange(0, 1 << 20),
                         1 << 16,
                         false,
-                        Optional.empty());
+                        Optional.empty(),
+                        OptionalLong.empty());
         send(Opcode.BLOCK_STATUS, BlockStatusRequestCodec.encode(request, node.alloc()));
         send(Opcode.BLOCK_STATUS, BlockStatusRequestCodec.encode(request, node.alloc()));
 

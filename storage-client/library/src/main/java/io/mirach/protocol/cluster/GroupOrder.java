@@ -24,9 +24,23 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = GroupOrder.ResizeVolume.class, name = "resize-volume"),
     @JsonSubTypes.Type(value = GroupOrder.KeepSnapshots.class, name = "keep-snapshots"),
     @JsonSubTypes.Type(value = GroupOrder.Flatten.class, name = "flatten"),
-    @JsonSubTypes.Type(value = GroupOrder.TakeDigest.class, name = "take-digest")
+    @JsonSubTypes.Type(value = GroupOrder.TakeDigest.class, name = "take-digest"),
+    @JsonSubTypes.Type(value = SlotOrder.OpenWhole.class, name = "open-whole"),
+    @JsonSubTypes.Type(value = SlotOrder.BeginMove.class, name = "begin-move"),
+    @JsonSubTypes.Type(value = SlotOrder.Freeze.class, name = "freeze-slots"),
+    @JsonSubTypes.Type(value = SlotOrder.Place.class, name = "place-slots"),
+    @JsonSubTypes.Type(value = SlotOrder.StopMoves.class, name = "stop-moves")
 })
-public sealed interface GroupOrder {
+public sealed interface GroupOrder
+        permits GroupOrder.OpenVolume,
+                GroupOrder.DropVolume,
+                GroupOrder.Admit,
+                GroupOrder.SealLayer,
+                GroupOrder.ResizeVolume,
+                GroupOrder.KeepSnapshots,
+                GroupOrder.Flatten,
+                GroupOrder.TakeDigest,
+                SlotOrder {
     PlacementGroupId placementGroup();
 
     /**

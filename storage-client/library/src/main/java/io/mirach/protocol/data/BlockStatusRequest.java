@@ -6,6 +6,7 @@ import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Asks which blocks of a range are allocated in those of the range's extents that this placement
@@ -15,6 +16,8 @@ import java.util.Optional;
  * @param epoch as in {@link ReadRequest}, but the head needs none either: the answer says nothing
  *     of what is in the blocks
  * @param base the snapshot to compare with, of this volume or of another one of the group
+ * @param slotBits the slots to answer for, which the group must all serve. Releases below level 6
+ *     name none
  */
 public record BlockStatusRequest(
         PlacementGroupId placementGroup,
@@ -24,4 +27,5 @@ public record BlockStatusRequest(
         BlockRange range,
         int maxRuns,
         boolean strict,
-        Optional<LayerId> base) {}
+        Optional<LayerId> base,
+        OptionalLong slotBits) {}

@@ -11,6 +11,7 @@ import io.mirach.protocol.Body;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * {@link BlockStatusRequest} as bytes.
@@ -21,24 +22,28 @@ import java.util.Optional;
  * u64 volume, u64 epoch (0 for a snapshot), u64 layer
  * u64 first block, u64 block count (at least 1)
  * u32 most runs in the answer, 1 to {@link BlockStatusReply#MAX_RUNS}
- * u8  flags: bit 0: strict, bit 1: compared with a snapshot
+ * u8  flags: bit 0: strict, bit 1: compared with a snapshot, bit 2: names slots
  * u64 with bit 1: the snapshot
+ * u64 with bit 2: the slots
  * </pre>
  */
 public final class BlockStatusRequestCodec {
     private static final int FORMAT = 1;
     private static final int FLAG_STRICT = 1;
     private static final int FLAG_BASE = 2;
+    private static final int FLAG_SLOTS = 4;
     static final int BYTES = 1 + 4 + 24 + 16 + 4 + 1;
 
     private BlockStatusRequestCodec() {}
 
     public static ByteBuf encode(BlockStatusRequest request, ByteBufAllocator allocator) {
         int flags =
-                (request.strict() ? FLAG_STRICT : 0) | (request.base().isPresent() ? FLAG_BASE : 0);
+                (request.strict() ? FLAG_STRICT : 0)
+                        | (request.base().isPresent() ? FLAG_BASE : 0)
+                        | (request.slotBits().isPresent() ? FLAG_SLOTS : 0);
         ByteBuf out =
                 allocator
-                        .directBuffer(BYTES + Long.BYTES)
+                        .directBuffer(BYTES + 2 * Long.BYTES)
                         .writeByte(FORMAT)
                         .writeInt(request.placementGroup().value())
                         .writeLong(request.volume().value())
@@ -49,6 +54,7 @@ public final class BlockStatusRequestCodec {
                         .writeInt(request.maxRuns())
                         .writeByte(flags);
         request.base().ifPresent(base -> out.writeLong(base.value()));
+        request.slotBits().ifPresent(out::writeLong);
         return out;
     }
 
@@ -67,6 +73,11 @@ public final class BlockStatusRequestCodec {
         return Math.max(0, Math.min(runs, BlockStatusReply.MAX_RUNS)) * 2 * Long.BYTES;
     }
 
+    /** Whether a body of at least {@link #BYTES} names a snapshot behind them. */
+    static boolean hasBase(ByteBuf body) {
+        return (body.getByte(body.readerIndex() + BYTES - 1) & FLAG_BASE) != 0;
+    }
+
     private static BlockStatusRequest read(ByteBuf in) {
         Body.require(
                 in.readableBytes() >= BYTES - 1,
@@ -78,9 +89,12 @@ public final class BlockStatusRequestCodec {
         BlockRange range = new BlockRange(in.readLong(), in.readLong());
         int maxRuns = in.readInt();
         int flags = in.readUnsignedByte();
-        Body.require((flags & ~(FLAG_STRICT | FLAG_BASE)) == 0, "block status with flags " + flags);
+        Body.require(
+                (flags & ~(FLAG_STRICT | FLAG_BASE | FLAG_SLOTS)) == 0,
+                "block status with flags " + flags);
         boolean hasBase = (flags & FLAG_BASE) != 0;
-        Body.requireLeft(in, hasBase ? Long.BYTES : 0);
+        boolean hasSlots = (flags & FLAG_SLOTS) != 0;
+        Body.requireLeft(in, (hasBase ? Long.BYTES : 0) + (hasSlots ? Long.BYTES : 0));
         Optional<LayerId> base =
                 hasBase ? Optional.of(new LayerId(in.readLong())) : Optional.empty();
         Body.require(
@@ -90,6 +104,14 @@ public final class BlockStatusRequestCodec {
                 range.blockCount() > 0 && range.endBlock() <= Volume.MAX_SIZE_BYTES / Block.BYTES,
                 "block status of " + range);
         return new BlockStatusRequest(
-                group, volume, epoch, layer, range, maxRuns, (flags & FLAG_STRICT) != 0, base);
+                group,
+                volume,
+                epoch,
+                layer,
+                range,
+                maxRuns,
+                (flags & FLAG_STRICT) != 0,
+                base,
+                hasSlots ? OptionalLong.of(in.readLong()) : OptionalLong.empty());
     }
 }

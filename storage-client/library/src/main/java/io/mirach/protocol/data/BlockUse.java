@@ -30,7 +30,8 @@ public record BlockUse(long volume, long epoch, long base) {
         int start = body.readerIndex();
         boolean hasBase =
                 opcode == Opcode.BLOCK_STATUS
-                        && body.isReadable(BlockStatusRequestCodec.BYTES + Long.BYTES);
+                        && body.isReadable(BlockStatusRequestCodec.BYTES + Long.BYTES)
+                        && BlockStatusRequestCodec.hasBase(body);
         return Optional.of(
                 new BlockUse(
                         body.getLong(start + VOLUME_AT),

@@ -20,17 +20,25 @@ import java.util.Optional;
  * u64 volume, u64 epoch (0 for a snapshot), u64 layer
  * u64 first block
  * u32 block count, 1 to 256
- * u8  flags: bit 0: strict
+ * u8  flags: bit 0: strict, bit 1: the sender follows slots that move
  * </pre>
  */
 public final class ReadRequestCodec {
     private static final int FORMAT = 1;
     private static final int FLAG_STRICT = 1;
+    private static final int FLAG_FOLLOWS = 2;
     private static final int BYTES = 1 + 4 + 24 + 8 + 4 + 1;
 
     private ReadRequestCodec() {}
 
     public static ByteBuf encode(ReadRequest request, ByteBufAllocator allocator) {
+        return encode(request, false, allocator);
+    }
+
+    /**
+     * @param follows see {@link #mayNeedRelay}. Nodes below level 6 refuse it with MALFORMED
+     */
+    public static ByteBuf encode(ReadRequest request, boolean follows, ByteBufAllocator allocator) {
         return allocator
                 .directBuffer(BYTES)
                 .writeByte(FORMAT)
@@ -40,7 +48,7 @@ public final class ReadRequestCodec {
                 .writeLong(request.layer().value())
                 .writeLong(request.firstBlock())
                 .writeInt(request.blockCount())
-                .writeByte(request.strict() ? FLAG_STRICT : 0);
+                .writeByte((request.strict() ? FLAG_STRICT : 0) | (follows ? FLAG_FOLLOWS : 0));
     }
 
     /** Takes ownership of {@code body}. Fails with MALFORMED or UNSUPPORTED_VERSION. */
@@ -60,6 +68,17 @@ public final class ReadRequestCodec {
         return Math.max(0, Math.min(blockCount, ReadRequest.MAX_BLOCKS)) * Block.BYTES;
     }
 
+    /**
+     * Whether this reads a snapshot for a client that may keep asking a slot's former group. Moves
+     * no index.
+     */
+    public static boolean mayNeedRelay(ByteBuf body) {
+        int start = body.readerIndex();
+        return body.readableBytes() == BYTES
+                && body.getLong(start + 1 + Integer.BYTES + Long.BYTES) == 0
+                && (body.getByte(start + BYTES - 1) & FLAG_FOLLOWS) == 0;
+    }
+
     private static ReadRequest read(ByteBuf in) {
         Body.requireLeft(in, BYTES - 1);
         PlacementGroupId group = IdentityFields.readPlacementGroup(in);
@@ -69,7 +88,7 @@ public final class ReadRequestCodec {
         long firstBlock = in.readLong();
         int blockCount = in.readInt();
         int flags = in.readUnsignedByte();
-        Body.require((flags & ~FLAG_STRICT) == 0, "read with flags %s", flags);
+        Body.require((flags & ~(FLAG_STRICT | FLAG_FOLLOWS)) == 0, "read with flags %s", flags);
         Body.require(
                 blockCount > 0 && blockCount <= ReadRequest.MAX_BLOCKS,
                 "read of %s blocks",

@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
@@ -182,7 +183,8 @@ class DataCodecTest {
                         new BlockRange(1, 9),
                         2,
                         false,
-                        Optional.empty());
+                        Optional.empty(),
+                        OptionalLong.empty());
         assertThat(
                         BlockStatusRequestCodec.decode(
                                 BlockStatusRequestCodec.encode(status, allocator)))
@@ -200,7 +202,8 @@ class DataCodecTest {
                         new BlockRange(1, 9),
                         2,
                         false,
-                        Optional.empty());
+                        Optional.empty(),
+                        OptionalLong.empty());
         ByteBuf body = BlockStatusRequestCodec.encode(request, allocator);
         assertThat(ByteBufUtil.hexDump(body))
                 .isEqualTo(
@@ -218,7 +221,8 @@ class DataCodecTest {
                         new BlockRange(1, 9),
                         2,
                         true,
-                        Optional.of(new LayerId(0x44)));
+                        Optional.of(new LayerId(0x44)),
+                        OptionalLong.empty());
         body = BlockStatusRequestCodec.encode(changes, allocator);
         assertThat(ByteBufUtil.hexDump(body))
                 .isEqualTo(
@@ -362,7 +366,8 @@ class DataCodecTest {
                                         range,
                                         2,
                                         false,
-                                        Optional.empty()),
+                                        Optional.empty(),
+                                        OptionalLong.empty()),
                                 heap)),
                 "statusReply",
                 drained(

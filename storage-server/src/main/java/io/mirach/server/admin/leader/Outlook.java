@@ -1,6 +1,7 @@
 package io.mirach.server.admin.leader;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.server.move.MoveNotes;
 import io.mirach.server.placement.ClusterSight;
 
 /** The cluster as the meta leader's plans see it. Thread-safe. */
@@ -12,4 +13,6 @@ public interface Outlook {
 
     /** How long a deleted volume can be restored; 0: not at all. */
     long trashKeepMs();
+
+    MoveNotes moveNotes();
 }

@@ -19,6 +19,7 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.LayoutCommand;
+import io.mirach.server.metadata.MoveCommand;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.PlacementDriver;
 import java.util.Comparator;
@@ -39,6 +40,7 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
     public List<PoolView> all() throws InterruptedException {
         PoolSpace space = space();
         return Layout.of(space.image()).pools().values().stream()
+                .filter(pool -> isShown(space.image(), pool))
                 .sorted(Comparator.comparing(Pool::name))
                 .map(pool -> view(space, pool))
                 .toList();
@@ -84,6 +86,19 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
         return one(name);
     }
 
+    /** Its placement groups follow within minutes. */
+    public void remove(String name) throws InterruptedException {
+        leader.requireLevel(ClusterLevel.MOVES, "removing a pool");
+        require(observed(), name);
+        leader.change(new MoveCommand.RemovePool(name));
+    }
+
+    /** A recovery may find volumes in a pool that was removed. */
+    private boolean isShown(ClusterImage image, Pool pool) {
+        return !leader.state().moves().retirement().pools().contains(pool.name())
+                || image.bytesByPool().containsKey(pool.name());
+    }
+
     public LevellingView levelling() throws InterruptedException {
         ClusterImage image = observed();
         ClusterSight sight = outlook.sight(image);
@@ -102,7 +117,7 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
         return leader.wholeImage();
     }
 
-    private PoolSpace space() throws InterruptedException {
+    PoolSpace space() throws InterruptedException {
         ClusterImage image = observed();
         ClusterSight sight = outlook.sight(image);
         Map<UUID, ClusterSight.Room> rooms = new HashMap<>(sight.rooms());
@@ -149,9 +164,10 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
                 .collect(Collectors.toSet());
     }
 
-    private static Pool require(ClusterImage image, String name) {
+    Pool require(ClusterImage image, String name) {
         return Layout.of(image)
                 .pool(name)
+                .filter(pool -> isShown(image, pool))
                 .orElseThrow(
                         () ->
                                 new MirachException(

@@ -82,6 +82,21 @@ public record PoolSpace(
                 .anyMatch(ClusterSight.Room::low);
     }
 
+    /** Whatever the pool's quota is. */
+    long freeBytes(Pool pool) {
+        return usable(
+                        new Pool(
+                                pool.name(),
+                                pool.deviceClass(),
+                                pool.replicas(),
+                                pool.domain(),
+                                pool.leadingZone(),
+                                pool.fixedGroups(),
+                                Optional.empty()),
+                        Optional.empty())
+                .freeBytes();
+    }
+
     /** Within the quotas of the pool, and of a tenant. */
     CapacityView usable(Pool pool, Optional<String> tenant) {
         DiskCapacity capacity = new DiskCapacity(image, rooms, liveBytes);

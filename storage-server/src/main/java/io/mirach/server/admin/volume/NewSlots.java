@@ -1,6 +1,7 @@
 package io.mirach.server.admin.volume;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.GroupTable;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -8,6 +9,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.observation.HeardDisks;
 import io.mirach.server.cluster.observation.NodeObservations;
+import io.mirach.server.metadata.move.Retirement;
 import io.mirach.server.placement.SlotAssignment;
 import java.util.HashMap;
 import java.util.List;
@@ -21,10 +23,15 @@ import java.util.function.Supplier;
 /** Chooses the placement groups of new volumes, on the meta leader. Thread-safe. */
 public final class NewSlots {
     private final Supplier<ClusterImage> map;
+    private final Supplier<Retirement> retirement;
     private final NodeObservations observations;
     private final Map<String, AtomicLong> turns = new ConcurrentHashMap<>();
 
-    public NewSlots(Supplier<ClusterImage> map, NodeObservations observations) {
+    public NewSlots(
+            Supplier<ClusterImage> map,
+            Supplier<Retirement> retirement,
+            NodeObservations observations) {
+        this.retirement = retirement;
         this.map = map;
         this.observations = observations;
     }
@@ -32,7 +39,8 @@ public final class NewSlots {
     /** Fails with NO_SUCH_POOL or NOT_READY. */
     public List<PlacementGroupId> in(String pool) {
         ClusterImage image = map.get();
-        if (Layout.of(image).pool(pool).isEmpty()) {
+        Retirement going = retirement.get();
+        if (Layout.of(image).pool(pool).isEmpty() || going.pools().contains(pool)) {
             throw new MirachException(ErrorCode.NO_SUCH_POOL, "there is no pool '" + pool + "'")
                     .withRemedy("mirach pool ls");
         }
@@ -53,7 +61,12 @@ public final class NewSlots {
                                                                     bytes,
                                                                     Long::sum)));
         }
-        return SlotAssignment.forNewVolume(image, pool, turn, group -> seen(group, liveOfDirs));
+        GroupTable staying = image.placementGroups();
+        for (PlacementGroupId group : going.groups()) {
+            staying = staying.without(group);
+        }
+        return SlotAssignment.forNewVolume(
+                image.with(staying), pool, turn, group -> seen(group, liveOfDirs));
     }
 
     private SlotAssignment.Seen seen(PlacementGroup group, Map<UUID, Long> liveOfDirs) {

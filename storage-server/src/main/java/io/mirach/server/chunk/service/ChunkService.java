@@ -11,7 +11,6 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
-import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
 import io.mirach.protocol.data.BlockStatusRequest;
@@ -37,8 +36,6 @@ import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.chunk.ReadTarget;
 import io.mirach.server.chunk.StatusRead;
 import io.mirach.server.chunk.TargetRead;
-import io.mirach.server.store.space.Claim;
-import io.mirach.server.store.space.FreeSpace;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -115,6 +112,16 @@ public final class ChunkService implements AutoCloseable {
     /** The state of a group that is served here. */
     public Optional<ChunkStateMachine> machine(PlacementGroupId id) {
         return Optional.ofNullable(groups.get(id)).map(ServedGroup::machine);
+    }
+
+    /** The replica that answers for a group; fails with NO_SUCH_PLACEMENT_GROUP. */
+    public ServedGroup group(PlacementGroupId id) {
+        return Optional.ofNullable(groups.get(id))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.NO_SUCH_PLACEMENT_GROUP,
+                                        id + " is not served here"));
     }
 
     /** Completes when that state has the writes that were acknowledged here, or cannot get them. */
@@ -280,20 +287,13 @@ public final class ChunkService implements AutoCloseable {
                     ErrorCode.CHECKSUM_MISMATCH,
                     "a write to " + request.identity().volume() + " was damaged on its way");
         }
-        // What is logged here is written by every replica, so the fullest disk counts.
-        FreeSpace space = group.machine().store().freeSpace();
-        WriteGate gate = space.gate().orStricter(peerRoom.gate(group.machine().groupId()));
         // What was on its way when room got low is little, and its outcome has to be settled.
-        if (gate.isFull() && !request.unsettled()) {
+        Optional<MirachException> refusal = group.refusal(peerRoom, length, request.unsettled());
+        if (refusal.isPresent()) {
             data.release();
-            return CompletableFuture.failedFuture(noSpace());
-        }
-        if (gate == WriteGate.WAIT
-                || !group.keepsPace(gate, length)
-                || !space.grant(request.unsettled() ? Claim.ESSENTIAL : Claim.BULK, length)) {
-            data.release();
-            return failed(
-                    ErrorCode.BACK_PRESSURED, "a disk of " + group.id() + " is freeing space");
+            return group.hasLeft(request.identity())
+                    ? failed(ErrorCode.WRONG_PG, "the slot is not in " + group.id())
+                    : CompletableFuture.failedFuture(refusal.get());
         }
         group.dir().traffic().wrote(length);
         return group.dir()
@@ -318,15 +318,8 @@ public final class ChunkService implements AutoCloseable {
                 .orElseGet(() -> group.propose(ChunkCommandCodec.encode(request, allocator), here));
     }
 
-    PeerRoom peerRoom() {
+    public PeerRoom peerRoom() {
         return peerRoom;
-    }
-
-    private static MirachException noSpace() {
-        return new MirachException(ErrorCode.NO_SPACE, "the disk of a storage node is nearly full")
-                .withRemedy(
-                        "Delete volumes or discard blocks, or give the node a larger disk;"
-                                + " see `mirach df`.");
     }
 
     /**
@@ -473,9 +466,12 @@ public final class ChunkService implements AutoCloseable {
     }
 
     private <R> CompletableFuture<R> onThread(ServedGroup group, TargetRead<R> work) {
-        return group.dir()
-                .readers()
-                .submit(() -> groups.read(group, () -> work.untilSteady(group.machine())));
+        return read(group, () -> work.untilSteady(group.machine()));
+    }
+
+    /** Reads on a reader thread of the group's data dir, and reports the damage that it meets. */
+    public <R> CompletableFuture<R> read(ServedGroup group, Supplier<R> work) {
+        return group.dir().readers().submit(() -> groups.read(group, work));
     }
 
     private static <R> CompletableFuture<R> noSuchGroup(PlacementGroupId id) {

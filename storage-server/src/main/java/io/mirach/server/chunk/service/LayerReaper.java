@@ -7,6 +7,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.ChunkStateMachine;
+import io.mirach.server.chunk.GroupTables;
 import io.mirach.server.chunk.MergePlan;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.failure.FailingJobs;
@@ -14,6 +15,7 @@ import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.space.FreeSpace;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,6 +81,8 @@ public final class LayerReaper implements AutoCloseable {
         final Map<PlacementGroupId, MergePlan> plans = new HashMap<>();
         // By Raft group; of those that are led here.
         volatile Map<UUID, Long> waitingBytes = Map.of();
+        // Layers for which the last round found nothing to do.
+        volatile Map<PlacementGroupId, Set<LayerId>> resting = Map.of();
 
         Dir(UUID id, Rate rate) {
             this.id = id;
@@ -123,6 +127,12 @@ public final class LayerReaper implements AutoCloseable {
                 .orElse(0);
     }
 
+    /** Whether a layer that awaits a merge cannot be merged now, say for lack of space. */
+    public boolean rests(PlacementGroupId group, LayerId layer) {
+        return dirs.values().stream()
+                .anyMatch(dir -> dir.resting.getOrDefault(group, Set.of()).contains(layer));
+    }
+
     /** Keeps a thread for each data dir that has groups. */
     private synchronized boolean followDirs() {
         Set<UUID> served = new TreeSet<>();
@@ -165,6 +175,7 @@ public final class LayerReaper implements AutoCloseable {
     private boolean round(Dir dir) throws InterruptedException {
         boolean any = false;
         Map<UUID, Long> waiting = new HashMap<>();
+        Map<PlacementGroupId, Set<LayerId>> resting = new HashMap<>();
         for (ServedGroup group : chunks.groups()) {
             if (!group.dataDir().equals(dir.id)) {
                 continue;
@@ -178,7 +189,14 @@ public final class LayerReaper implements AutoCloseable {
             FailingJobs.Job job = group.machine().store().job("merging of layers");
             try {
                 for (LayerId layer : plan.candidates(group.machine().tables())) {
-                    any |= turn(dir, group, plan, layer);
+                    GroupTables tables = group.machine().tables();
+                    if (turn(dir, group, plan, layer)) {
+                        any = true;
+                    } else if (tables.layer(layer)
+                            .filter(known -> MergePlan.isHeld(tables, known))
+                            .isEmpty()) {
+                        resting.computeIfAbsent(group.id(), id -> new HashSet<>()).add(layer);
+                    }
                 }
                 job.succeeded();
             } catch (MirachException e) {
@@ -193,6 +211,7 @@ public final class LayerReaper implements AutoCloseable {
                     dir.plans.get(group.id()).waitingBlocks() * Block.BYTES);
         }
         dir.waitingBytes = waiting;
+        dir.resting = resting;
         return any;
     }
 

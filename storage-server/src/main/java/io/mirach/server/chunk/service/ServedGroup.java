@@ -2,10 +2,12 @@ package io.mirach.server.chunk.service;
 
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.WriteGate;
+import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
@@ -13,8 +15,11 @@ import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.chunk.ChunkReply;
 import io.mirach.server.chunk.ChunkStateMachine;
+import io.mirach.server.store.space.Claim;
+import io.mirach.server.store.space.FreeSpace;
 import io.netty.buffer.ByteBuf;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A placement group that this node serves: its log, its state, and what is under way in it. */
-final class ServedGroup {
+public final class ServedGroup {
     private static final Logger LOG = LoggerFactory.getLogger(ServedGroup.class);
     private static final long READ_ASIDE_SECONDS = 30;
     // Well below the time after which a client sends a write again. Orders wait as long.
@@ -35,6 +40,8 @@ final class ServedGroup {
     /** A backfill may slow writes, but none may wait or be refused for longer. */
     static final long LONGEST_BRAKED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    // The pages of all moves share a disk with the guests as one further volume.
+    private static final VolumeId MOVES = new VolumeId(Long.MAX_VALUE);
     private static final CompletableFuture<Void> APPLIED = CompletableFuture.completedFuture(null);
 
     private final ServedDir dir;
@@ -49,6 +56,8 @@ final class ServedGroup {
     private long largeNanos = Scheduler.nanoTime();
     private int largeBytes;
     private volatile boolean throttled;
+    private volatile WriteGate brake = WriteGate.OPEN;
+    private volatile long brakedNanos;
     // The first and the last of a series of refusals. A race only shifts its start.
     private volatile long firstRefusedNanos;
     private volatile long refusedNanos = Scheduler.nanoTime() - LONGEST_BRAKED_NANOS;
@@ -78,12 +87,77 @@ final class ServedGroup {
         return log == other.log && machine == other.machine;
     }
 
-    PlacementGroupId id() {
+    public PlacementGroupId id() {
         return id;
     }
 
-    ChunkStateMachine machine() {
+    public ChunkStateMachine machine() {
         return machine;
+    }
+
+    /**
+     * Why so many bytes cannot be logged now. Every replica writes them, so the fullest disk
+     * counts.
+     *
+     * @param essential whether they may use the reserve
+     */
+    public Optional<MirachException> refusal(PeerRoom peers, int bytes, boolean essential) {
+        FreeSpace space = machine.store().freeSpace();
+        WriteGate gate = space.gate().orStricter(peers.gate(machine.groupId()));
+        if (brake != WriteGate.OPEN && Scheduler.nanoTime() - brakedNanos < LONGEST_BRAKED_NANOS) {
+            gate = gate.orStricter(brake);
+        }
+        if (gate.isFull() && !essential) {
+            return Optional.of(
+                    new MirachException(
+                                    ErrorCode.NO_SPACE, "the disk of a storage node is nearly full")
+                            .withRemedy(
+                                    "Delete volumes or discard blocks, or give the node a larger disk; see `mirach df`."));
+        }
+        if (gate == WriteGate.WAIT
+                || !keepsPace(gate, bytes)
+                || !space.grant(essential ? Claim.ESSENTIAL : Claim.BULK, bytes)) {
+            return Optional.of(
+                    new MirachException(
+                            ErrorCode.BACK_PRESSURED, "a disk of " + id + " is freeing space"));
+        }
+        return Optional.empty();
+    }
+
+    /** Whether a write is for another group. Only a leader can tell. */
+    boolean hasLeft(WriteIdentity write) {
+        return machine.tables()
+                        .volume(write.volume())
+                        .filter(state -> !state.volume().serves(write.slot()))
+                        .isPresent()
+                && leads();
+    }
+
+    /** Slows writes for a moment, so that a move can catch up; 0 does not. */
+    public void brake(long bytesPerSecond) {
+        brakedNanos = Scheduler.nanoTime();
+        brake = bytesPerSecond == 0 ? WriteGate.OPEN : WriteGate.limitedTo(bytesPerSecond);
+    }
+
+    /** As {@link #propose}, for a page of a move. Pages keep their order. */
+    public CompletableFuture<Void> proposeInTurn(ByteBuf page) {
+        return dir.writes()
+                .submit(MOVES, page.readableBytes(), here -> propose(page), page::release);
+    }
+
+    /** Whether all voters have an entry on their disks. For the leader. */
+    public boolean isOnAllVoters(long index) {
+        ReplicaStatus status = log.status();
+        return status.members().voters().stream()
+                .allMatch(
+                        voter ->
+                                voter.equals(dataDir())
+                                        || status.followers().stream()
+                                                .anyMatch(
+                                                        each ->
+                                                                each.peer().equals(voter)
+                                                                        && each.matchIndex()
+                                                                                >= index));
     }
 
     /** Sets the log's rate by a gate. Returns false if a new write has to wait in its client. */
@@ -114,7 +188,7 @@ final class ServedGroup {
     }
 
     /** Takes ownership of a command and logs it; fails with MirachException. */
-    CompletableFuture<Void> propose(ByteBuf command) {
+    public CompletableFuture<Void> propose(ByteBuf command) {
         return propose(command, false);
     }
 
@@ -172,7 +246,7 @@ final class ServedGroup {
     }
 
     /** Whether this replica leads, as far as it knows. */
-    boolean leads() {
+    public boolean leads() {
         return log.leads();
     }
 
@@ -218,7 +292,7 @@ final class ServedGroup {
     }
 
     /** Completes when this replica may answer a read of some blocks; fails with MirachException. */
-    CompletableFuture<Void> readable(boolean strict, long firstBlock, long blockCount) {
+    public CompletableFuture<Void> readable(boolean strict, long firstBlock, long blockCount) {
         CompletableFuture<Void> applied = applied(firstBlock, blockCount);
         return (applied == APPLIED
                         ? log.readable(strict)

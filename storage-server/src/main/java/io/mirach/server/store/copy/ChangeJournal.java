@@ -45,7 +45,7 @@ public final class ChangeJournal {
     private static final int TRIMMED_PART = 16;
 
     /** Takes ranges of blocks, in no order. */
-    interface Visitor {
+    public interface Visitor {
         void changed(long index, long layer, long firstBlock, long endBlock);
     }
 

@@ -11,12 +11,13 @@ import java.util.Objects;
  * A volume as its placement group knows it.
  *
  * <pre>
- * u8  format (1, or 2 once it was resized)
+ * u8  format (1, 2 once it was resized, 3 once it has a placement version)
  * u64 head layer
  * u32 bytes per extent
  * u64 bytes of the volume
  * u64 slots served here: bit i is slot i
  * u64 version of the size; from format 2 on
+ * {@link SlotState}; in format 3
  * </pre>
  *
  * @param slotBits one bit per slot that is served here
@@ -28,9 +29,11 @@ public record VolumeRecord(
         int extentBytes,
         long sizeBytes,
         long slotBits,
-        long sizeVersion) {
+        long sizeVersion,
+        SlotState slots) {
     private static final int FORMAT = 1;
     private static final int RESIZED_FORMAT = 2;
+    private static final int PLACED_FORMAT = 3;
     private static final int MAX_EXTENT_BYTES = 16 << 20;
 
     public VolumeRecord {
@@ -60,30 +63,47 @@ public record VolumeRecord(
     }
 
     public VolumeRecord withHead(LayerId newHead) {
-        return new VolumeRecord(volume, newHead, extentBytes, sizeBytes, slotBits, sizeVersion);
+        return new VolumeRecord(
+                volume, newHead, extentBytes, sizeBytes, slotBits, sizeVersion, slots);
     }
 
     public VolumeRecord withSize(long newSizeBytes, long newSizeVersion) {
-        return new VolumeRecord(volume, head, extentBytes, newSizeBytes, slotBits, newSizeVersion);
+        return new VolumeRecord(
+                volume, head, extentBytes, newSizeBytes, slotBits, newSizeVersion, slots);
+    }
+
+    public VolumeRecord withSlots(long newSlotBits, SlotState next) {
+        return new VolumeRecord(
+                volume, head, extentBytes, sizeBytes, newSlotBits, sizeVersion, next);
+    }
+
+    public boolean servesAll(long bits) {
+        return (bits & ~slotBits) == 0;
     }
 
     public void encode(ByteBuf out) {
-        out.writeByte(sizeVersion == 0 ? FORMAT : RESIZED_FORMAT)
+        int format =
+                slots.version() != 0 ? PLACED_FORMAT : sizeVersion != 0 ? RESIZED_FORMAT : FORMAT;
+        out.writeByte(format)
                 .writeLong(head.value())
                 .writeInt(extentBytes)
                 .writeLong(sizeBytes)
                 .writeLong(slotBits);
-        if (sizeVersion != 0) {
+        if (format >= RESIZED_FORMAT) {
             out.writeLong(sizeVersion);
+        }
+        if (format >= PLACED_FORMAT) {
+            slots.encode(out);
         }
     }
 
     public static VolumeRecord decode(VolumeId volume, ByteBuf in) {
-        boolean resized = in.isReadable() && in.getByte(in.readerIndex()) == RESIZED_FORMAT;
+        int found = in.isReadable() ? in.getByte(in.readerIndex()) : FORMAT;
+        int format = Math.max(FORMAT, Math.min(found, PLACED_FORMAT));
         return RecordFormat.decode(
                 "volume",
                 in,
-                resized ? RESIZED_FORMAT : FORMAT,
+                format,
                 body ->
                         new VolumeRecord(
                                 volume,
@@ -91,6 +111,9 @@ public record VolumeRecord(
                                 body.readInt(),
                                 body.readLong(),
                                 body.readLong(),
-                                resized ? body.readLong() : 0));
+                                format >= RESIZED_FORMAT ? body.readLong() : 0,
+                                format >= PLACED_FORMAT
+                                        ? SlotState.decode(body)
+                                        : SlotState.NEVER_MOVED));
     }
 }

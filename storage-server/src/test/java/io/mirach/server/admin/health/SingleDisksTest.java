@@ -33,6 +33,7 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
+import io.mirach.server.move.MoveNotes;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.PlacementDriver;
@@ -75,6 +76,11 @@ class SingleDisksTest {
     private final Set<UUID> groupsWhereNode2Lags = new HashSet<>();
     private final Outlook outlook =
             new Outlook() {
+                @Override
+                public MoveNotes moveNotes() {
+                    return new MoveNotes();
+                }
+
                 @Override
                 public ClusterSight sight(ClusterImage image) {
                     return seen.sight(image, REPLACE_AFTER_MS, 0, level);

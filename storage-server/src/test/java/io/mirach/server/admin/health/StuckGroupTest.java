@@ -47,6 +47,7 @@ import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.move.MoveNotes;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.WholePlan;
@@ -125,7 +126,7 @@ class StuckGroupTest {
                                         connections::request,
                                         clock::millis,
                                         Runnable::run),
-                                new BlockQueries(routing),
+                                new BlockQueries(routing, () -> ClusterLevel.NEWEST),
                                 comparisons,
                                 new Scrubs(
                                         comparisons::scrub,
@@ -134,6 +135,11 @@ class StuckGroupTest {
                                         Duration.ZERO,
                                         () -> nanos),
                                 new Outlook() {
+                                    @Override
+                                    public MoveNotes moveNotes() {
+                                        return new MoveNotes();
+                                    }
+
                                     @Override
                                     public ClusterSight sight(ClusterImage image) {
                                         return StuckGroupTest.this.sight();

@@ -174,7 +174,8 @@ final class Site {
                                 image.metaReplicas().replicas().get(0),
                                 image.topology(),
                                 Optional.empty(),
-                                AuditEvent.of(Caller.anyone("operator"), "", "", "", nowMs))
+                                AuditEvent.of(Caller.anyone("operator"), "", "", "", nowMs),
+                                Optional.empty())
                         .applyTo(
                                 log.state(),
                                 () -> {

@@ -1,0 +1,473 @@
+package io.mirach.server.move;
+
+import static java.util.Objects.requireNonNull;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.SlotBits;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.JsonBody;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.SlotOrder;
+import io.mirach.server.chunk.HeldVolumes;
+import io.mirach.server.cluster.GroupOrders;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.MoveCommand;
+import io.mirach.server.metadata.UnlessRecovered;
+import io.mirach.server.metadata.move.SlotMove;
+import io.mirach.server.metadata.move.SlotMove.Phase;
+import io.mirach.server.metadata.move.SlotMoves;
+import io.mirach.server.move.MoveMessages.Address;
+import io.mirach.server.move.MoveMessages.Goal;
+import io.mirach.server.move.MoveMessages.Progress;
+import io.mirach.server.move.MoveMessages.Stage;
+import io.mirach.server.move.MoveMessages.Survey;
+import io.mirach.server.move.MoveMessages.Surveyed;
+import io.mirach.server.move.MoveMessages.Task;
+import io.mirach.server.placement.SlotChoice;
+import io.mirach.server.reconcile.VolumeOrders;
+import io.mirach.server.store.format.MoveCursor;
+import io.mirach.server.store.format.SlotState;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes a move through one phase, on the meta leader. Each step may be done again. Thread-safe;
+ * never blocks.
+ */
+final class MoveSteps {
+    private static final Logger LOG = LoggerFactory.getLogger(MoveSteps.class);
+
+    private final MetaGroup meta;
+    private final GroupOrders groups;
+    private final MoveNotes notes;
+
+    MoveSteps(MetaGroup meta, GroupOrders groups, MoveNotes notes) {
+        this.meta = meta;
+        this.groups = groups;
+        this.notes = notes;
+    }
+
+    /**
+     * @param state has the move in its phase
+     */
+    CompletableFuture<?> take(MetaState state, SlotMove move) {
+        ClusterImage image = state.image().orElseThrow();
+        return switch (move.phase()) {
+            case JOINING ->
+                    join(image, move)
+                            .thenCompose(joined -> advance(move, Phase.COPYING))
+                            .exceptionallyCompose(failure -> cancelIfRefused(move, failure));
+            case COPYING ->
+                    tend(image, move, Goal.COPY)
+                            .thenCompose(progress -> decide(move, progress))
+                            .exceptionallyCompose(failure -> cancelIfRefused(move, failure));
+            case DECIDED ->
+                    tend(image, move, Goal.CUT_OVER)
+                            .thenCompose(progress -> release(move, progress));
+            case ENDING ->
+                    inBoth(
+                                    move,
+                                    group ->
+                                            purge(
+                                                    Address.of(image, group),
+                                                    requireNonNull(
+                                                            image.volumes().get(move.root())),
+                                                    move.changedIn()))
+                            .thenCompose(
+                                    purged ->
+                                            log(
+                                                    MoveCommand.AdvanceMove.ending(
+                                                            move, Optional.empty())));
+            case DIFFERS ->
+                    inBoth(
+                            move,
+                            group ->
+                                    place(
+                                            Address.of(image, group),
+                                            requireNonNull(image.volumes().get(move.root())),
+                                            move.changedIn(),
+                                            false));
+            case STOPPING -> stop(image, move);
+        };
+    }
+
+    private static CompletableFuture<Void> inBoth(
+            SlotMove move, Function<PlacementGroupId, CompletableFuture<?>> step) {
+        return CompletableFuture.allOf(step.apply(move.source()), step.apply(move.target()));
+    }
+
+    private CompletableFuture<Void> join(ClusterImage image, SlotMove move) {
+        List<Volume> family =
+                SlotMoves.family(image, move.root()).stream()
+                        .filter(volume -> volume.id().value() < move.firstNewVolume())
+                        .toList();
+        Volume root = family.get(0);
+        Map<VolumeId, CompletableFuture<Void>> opened = new HashMap<>();
+        for (Volume volume : root.slots().contains(move.target()) ? List.<Volume>of() : family) {
+            CompletableFuture<Void> parent =
+                    volume.origin()
+                            .map(origin -> opened.get(origin.volume()))
+                            .orElse(CompletableFuture.completedFuture(null));
+            opened.put(
+                    volume.id(),
+                    parent.thenCompose(
+                            done ->
+                                    order(
+                                            image,
+                                            move,
+                                            VolumeOrders.joining(
+                                                    volume,
+                                                    image.accessTo(volume.id()),
+                                                    move.target(),
+                                                    move.id()))));
+        }
+        List<VolumeId> ids = family.stream().map(Volume::id).toList();
+        return CompletableFuture.allOf(opened.values().toArray(CompletableFuture[]::new))
+                .thenCompose(
+                        known ->
+                                inBoth(
+                                        move,
+                                        group ->
+                                                order(
+                                                        image,
+                                                        move,
+                                                        new SlotOrder.BeginMove(
+                                                                group,
+                                                                move.root(),
+                                                                move.id(),
+                                                                group.equals(move.target()),
+                                                                SlotBits.in(root, group),
+                                                                move.slotBits(),
+                                                                ids))));
+    }
+
+    private CompletableFuture<Void> order(ClusterImage image, SlotMove move, GroupOrder order) {
+        return groups.log(
+                order,
+                Address.of(image, order.placementGroup()).raftGroupId(),
+                () -> isCurrent(move));
+    }
+
+    private boolean isCurrent(SlotMove move) {
+        return meta.leads() && move.equals(meta.state().moves().underWay().get(move.root()));
+    }
+
+    private CompletableFuture<Progress> tend(ClusterImage image, SlotMove move, Goal goal) {
+        return untilEnded(
+                new Task(
+                        Address.of(image, move.target()),
+                        move.root(),
+                        move.id(),
+                        goal,
+                        Optional.of(new Address(move.source(), move.sourceRaftGroup()))),
+                () -> isCurrent(move),
+                progress -> notes.copied(move, progress.copiedBytes()));
+    }
+
+    private CompletableFuture<Progress> untilEnded(
+            Task task, BooleanSupplier wanted, Consumer<Progress> heard) {
+        CompletableFuture<Progress> ended = new CompletableFuture<>();
+        ask(task, wanted, heard, ended);
+        return ended;
+    }
+
+    /** Not by a chain of stages, which would grow with each second. */
+    @SuppressWarnings("FutureReturnValueIgnored") // All goes to 'ended'.
+    private void ask(
+            Task task,
+            BooleanSupplier wanted,
+            Consumer<Progress> heard,
+            CompletableFuture<Progress> ended) {
+        groups.call(task.at().group(), Opcode.TEND_MOVE, task, wanted)
+                .thenApply(body -> JsonBody.decode(body, Progress.class))
+                .whenComplete(
+                        (progress, failure) -> {
+                            if (failure != null) {
+                                ended.completeExceptionally(failure);
+                                return;
+                            }
+                            heard.accept(progress);
+                            if (progress.stage() == Stage.WORKING) {
+                                ask(task, wanted, heard, ended);
+                            } else {
+                                ended.complete(progress);
+                            }
+                        });
+    }
+
+    private CompletableFuture<Void> decide(SlotMove move, Progress progress) {
+        if (progress.stage() == Stage.DONE) {
+            return advance(move, Phase.DECIDED);
+        }
+        if (progress.stage() == Stage.FULL) {
+            return cancel(move, "a disk of " + move.target() + " is full");
+        }
+        return isRealDifference(move, progress)
+                ? cancel(move, "its copy differed from the original")
+                : again();
+    }
+
+    private CompletableFuture<Void> release(SlotMove move, Progress progress) {
+        if (progress.stage() == Stage.DONE) {
+            return advance(move, Phase.ENDING);
+        }
+        return progress.stage() == Stage.DIFFERS && isRealDifference(move, progress)
+                ? advance(move, Phase.DIFFERS)
+                : again();
+    }
+
+    /** One group may have dropped a deleted volume before the other. */
+    private boolean isRealDifference(SlotMove move, Progress progress) {
+        MoveCursor at = progress.differing().orElseThrow();
+        boolean isReal =
+                isCurrent(move)
+                        && meta.state()
+                                .image()
+                                .orElseThrow()
+                                .volumes()
+                                .find(new VolumeId(at.volume()))
+                                .filter(volume -> volume.state() != Volume.State.DELETING)
+                                .isPresent();
+        if (isReal) {
+            LOG.error(
+                    "{} and {} differ in block {} of version {} of volume {}; the copy in {} is kept",
+                    move.source(),
+                    move.target(),
+                    at.block(),
+                    at.version(),
+                    at.volume(),
+                    move.source());
+        }
+        return isReal;
+    }
+
+    private static CompletableFuture<Void> again() {
+        return CompletableFuture.failedFuture(
+                new MirachException(ErrorCode.NOT_READY, "the comparison is repeated"));
+    }
+
+    private CompletableFuture<Void> cancelIfRefused(SlotMove move, Throwable failure) {
+        boolean isRefused =
+                FutureFailure.cause(failure) instanceof MirachException e
+                        && e.code().handling() != ErrorCode.Handling.UNKNOWN
+                        && e.code() != ErrorCode.NOT_READY
+                        && e.code() != ErrorCode.SHUTTING_DOWN;
+        return isRefused && isCurrent(move)
+                ? cancel(move, FutureFailure.cause(failure).getMessage())
+                : CompletableFuture.failedFuture(failure);
+    }
+
+    CompletableFuture<Void> cancel(SlotMove move, @Nullable String why) {
+        notes.setBack(move.root(), String.valueOf(why));
+        return advance(move, Phase.ENDING)
+                .thenRun(
+                        () ->
+                                LOG.info(
+                                        "The move of {} from {} to {} is cancelled: {}",
+                                        move.root(),
+                                        move.source(),
+                                        move.target(),
+                                        why));
+    }
+
+    /**
+     * Leaves a group only the slots that a version of the map gives it, and completes when the rest
+     * is deleted.
+     */
+    CompletableFuture<?> purge(Address at, Volume volume, long mapVersion) {
+        return place(at, volume, mapVersion, true)
+                .thenCompose(
+                        placed ->
+                                untilEnded(
+                                        new Task(
+                                                at,
+                                                volume.id(),
+                                                mapVersion,
+                                                Goal.PURGE,
+                                                Optional.empty()),
+                                        meta::leads,
+                                        progress -> {}));
+    }
+
+    private CompletableFuture<Void> place(
+            Address at, Volume volume, long mapVersion, boolean discards) {
+        return groups.log(
+                new SlotOrder.Place(
+                        at.group(),
+                        volume.id(),
+                        mapVersion,
+                        SlotBits.in(volume, at.group()),
+                        discards),
+                at.raftGroupId());
+    }
+
+    /**
+     * The target has the slots if it has opened them. Else the source has all that was
+     * acknowledged, unless that was recovered.
+     */
+    private CompletableFuture<Void> stop(ClusterImage image, SlotMove move) {
+        PlacementGroup source = requireNonNull(image.placementGroups().get(move.source()));
+        long sourceIndex =
+                source.raftGroupId().equals(move.sourceRaftGroup())
+                        ? Long.MAX_VALUE
+                        : source.recovery().orElseThrow().appliedIndex();
+        return order(
+                        image,
+                        move,
+                        new SlotOrder.StopMoves(move.target(), move.id(), move.id(), sourceIndex))
+                .thenCompose(
+                        stopped ->
+                                groups.volumes(
+                                        new HeldVolumes.Query(
+                                                move.target(), move.root().value() - 1)))
+                .thenCompose(
+                        held -> {
+                            boolean hasOpened =
+                                    held.volumes().stream()
+                                            .anyMatch(
+                                                    entry ->
+                                                            entry.volume().equals(move.root())
+                                                                    && entry.slots()
+                                                                            .is(
+                                                                                    move.id(),
+                                                                                    SlotState.Phase
+                                                                                            .OPENED));
+                            return log(
+                                    new UnlessRecovered(
+                                            List.of(Address.of(image, move.target()).raftGroupId()),
+                                            MoveCommand.AdvanceMove.ending(
+                                                    move,
+                                                    Optional.of(
+                                                            hasOpened
+                                                                    ? move.target()
+                                                                    : move.source()))));
+                        });
+    }
+
+    /**
+     * Asks both groups what they hold, and begins a move. Completes with whether the source has any
+     * slot that is worth it.
+     */
+    CompletableFuture<Boolean> begin(
+            ClusterImage image, SlotChoice choice, Predicate<Volume> canMove) {
+        return survey(image, choice.source(), choice.root())
+                .thenCompose(
+                        source ->
+                                survey(image, choice.target(), choice.root())
+                                        .thenCompose(
+                                                target -> {
+                                                    boolean waits = false;
+                                                    for (SlotChoice.Family family :
+                                                            source.families()) {
+                                                        Volume root =
+                                                                meta.state()
+                                                                        .image()
+                                                                        .orElseThrow()
+                                                                        .volumes()
+                                                                        .get(family.root());
+                                                        long slots =
+                                                                root == null
+                                                                        ? 0
+                                                                        : choice.slots(
+                                                                                family,
+                                                                                SlotBits.in(
+                                                                                        root,
+                                                                                        choice
+                                                                                                .source()),
+                                                                                source.bytes(),
+                                                                                target.bytes());
+                                                        if (root == null || slots == 0) {
+                                                            continue;
+                                                        }
+                                                        if (canMove.test(root)
+                                                                && !family.merging()
+                                                                && target.families().stream()
+                                                                        .noneMatch(
+                                                                                there ->
+                                                                                        there.root()
+                                                                                                        .equals(
+                                                                                                                root
+                                                                                                                        .id())
+                                                                                                && there
+                                                                                                        .merging())) {
+                                                            return log(new MoveCommand.BeginMove(
+                                                                            root.id(),
+                                                                            choice.source(),
+                                                                            choice.target(),
+                                                                            slots,
+                                                                            choice.reason(),
+                                                                            family.bytesIn(slots)))
+                                                                    .thenApply(begun -> true);
+                                                        }
+                                                        waits = true;
+                                                    }
+                                                    return CompletableFuture.completedFuture(waits);
+                                                }));
+    }
+
+    private CompletableFuture<Surveyed> survey(
+            ClusterImage image, PlacementGroupId group, Optional<VolumeId> root) {
+        return groups.call(
+                        group,
+                        Opcode.SURVEY_SLOTS,
+                        new Survey(Address.of(image, group), root),
+                        meta::leads)
+                .thenApply(body -> JsonBody.decode(body, Surveyed.class));
+    }
+
+    /** Removes a retired group from the map, if its own tables have nothing left either. */
+    CompletableFuture<Void> removeIfEmpty(Address at, long after) {
+        return groups.volumes(new HeldVolumes.Query(at.group(), after))
+                .thenCompose(
+                        page -> {
+                            if (page.volumes().stream()
+                                    .anyMatch(
+                                            entry ->
+                                                    entry.slots().phase()
+                                                            != SlotState.Phase.GONE)) {
+                                return CompletableFuture.failedFuture(
+                                        new MirachException(
+                                                ErrorCode.NOT_READY,
+                                                at.group() + " still holds a volume"));
+                            }
+                            return page.more()
+                                    ? removeIfEmpty(
+                                            at,
+                                            page.volumes()
+                                                    .get(page.volumes().size() - 1)
+                                                    .volume()
+                                                    .value())
+                                    : log(
+                                            new MoveCommand.RemoveGroup(
+                                                    at.group(), at.raftGroupId()));
+                        });
+    }
+
+    private CompletableFuture<Void> advance(SlotMove move, Phase next) {
+        return log(MoveCommand.AdvanceMove.of(move, next));
+    }
+
+    CompletableFuture<Void> log(MetaCommand command) {
+        return meta.propose(command).thenAccept(MetaReply::orThrow);
+    }
+}

@@ -1,0 +1,66 @@
+package io.mirach.server.recovery;
+
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.VolumeId;
+import io.mirach.server.chunk.HeldVolumes;
+import io.mirach.server.store.format.SlotState;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+
+/** Says whose the slots of volumes are, by what the groups hold. Not thread-safe. */
+@NullMarked
+final class SlotClaims {
+    /**
+     * @param frozenBits those that the group has stopped serving for a move. It gets them back
+     *     unless the target has opened
+     * @param rank of two claims to a slot, the higher counts
+     */
+    private record Claim(long servedBits, long frozenBits, long rank) {}
+
+    private final Map<VolumeId, Map<PlacementGroupId, Claim>> claims = new HashMap<>();
+
+    /** Parents come before their clones. */
+    void add(PlacementGroupId group, HeldVolumes.Entry entry) {
+        SlotState slots = entry.slots();
+        // Only the root of a family has its move's phase.
+        Claim parent =
+                entry.held()
+                        .origin()
+                        .map(origin -> of(origin.volume()).get(group))
+                        .orElse(new Claim(0, 0, 0));
+        long rank = 2 * slots.version() + (slots.phase() == SlotState.Phase.OPENED ? 1 : 0);
+        of(entry.volume())
+                .put(
+                        group,
+                        new Claim(
+                                entry.slotBits(),
+                                slots.phase() == SlotState.Phase.FROZEN
+                                        ? slots.movingBits()
+                                        : parent.frozenBits(),
+                                parent.rank() == rank + 1 ? parent.rank() : rank));
+    }
+
+    private Map<PlacementGroupId, Claim> of(VolumeId volume) {
+        return claims.computeIfAbsent(volume, id -> new TreeMap<>());
+    }
+
+    /** The slots of each group that holds the volume. No slot is in two. */
+    Map<PlacementGroupId, Long> slotBits(VolumeId volume) {
+        List<Map.Entry<PlacementGroupId, Claim>> bestFirst =
+                of(volume).entrySet().stream()
+                        .sorted(Comparator.comparingLong(each -> -each.getValue().rank()))
+                        .toList();
+        Map<PlacementGroupId, Long> owned = new TreeMap<>();
+        long taken = 0;
+        for (Map.Entry<PlacementGroupId, Claim> each : bestFirst) {
+            long bits = each.getValue().servedBits() | each.getValue().frozenBits();
+            owned.put(each.getKey(), bits & ~taken);
+            taken |= bits;
+        }
+        return owned;
+    }
+}
