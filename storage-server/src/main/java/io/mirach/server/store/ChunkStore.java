@@ -226,11 +226,6 @@ public final class ChunkStore implements AutoCloseable {
         return freeSpace;
     }
 
-    /** Whether the disk is nearly full, so that writes are to be refused; never blocks. */
-    public boolean isSpaceLow() {
-        return freeSpace.isLow();
-    }
-
     /** Whether the data dir is marked for level 4, with which journals begin; never blocks. */
     boolean isAtLevel4() {
         return journalBytes.getAsLong() > 0;

@@ -212,7 +212,7 @@ class ChunkServiceTest {
     void fullDiskStopsWritesAndNothingElse() {
         await(service.write(anyWrite(1)));
         replica.usableBytes.set(StoreConfigs.LOW);
-        Awaitility.await().until(replica.machine.store()::isSpaceLow);
+        Awaitility.await().until(replica.machine.store().freeSpace()::isLow);
         WriteRequest write = anyWrite(2);
         assertThat(failure(service.write(write))).isEqualTo(ErrorCode.NO_SPACE);
         assertThat(write.data().refCnt()).isZero();
@@ -222,7 +222,7 @@ class ChunkServiceTest {
         await(service.zero(new ZeroRequest(PG, Commands.identity(0, 2), 0, 4096)));
         await(service.order(admit(2, EPOCH)));
         replica.usableBytes.set(StoreConfigs.SCARCE);
-        Awaitility.await().until(() -> !replica.machine.store().isSpaceLow());
+        Awaitility.await().until(() -> !replica.machine.store().freeSpace().isLow());
         await(service.write(anyWrite(3)));
     }
 
@@ -333,7 +333,7 @@ class ChunkServiceTest {
     @Test
     void anUnsettledWriteDoesNotGetTheLastBytesOfADisk() {
         replica.usableBytes.set(1 << 20);
-        Awaitility.await().until(replica.machine.store()::isSpaceLow);
+        Awaitility.await().until(replica.machine.store().freeSpace()::isLow);
         assertThat(failure(service.write(unsettled(anyWrite(1)))))
                 .isEqualTo(ErrorCode.BACK_PRESSURED);
     }

@@ -174,7 +174,7 @@ class LayerReaperTest {
         apply(Commands.seal(HEAD, SECOND, 100));
         write(SECOND, 2, 0, 3 * Block.BYTES);
         replica.usableBytes.set(0);
-        Awaitility.await().until(() -> replica.machine.store().isSpaceLow());
+        Awaitility.await().until(() -> replica.machine.store().freeSpace().isLow());
         apply(Commands.keep(100));
         reap();
         Awaitility.await().until(() -> blocks(HEAD) == 1);

@@ -414,20 +414,12 @@ final class Model {
             for (Frozen snapshot : content.snapshots.values()) {
                 if (affected
                         && (snapshot.sealedAtIndex > survivedIndex
-                                || !isReady(content.last, snapshot.id))) {
+                                || !Rest.isReady(content.last, snapshot.id))) {
                     BLOCKS.forEach(block -> snapshot.lose(block, BlockHistory.OPEN));
                 }
                 snapshot.sealedAtIndex = 0;
             }
         }
-    }
-
-    /** Of a volume that is being deleted, some groups may have dropped all. */
-    private static boolean isReady(Volume volume, long snapshot) {
-        return volume.state() != Volume.State.DELETING
-                && volume.snapshot(snapshot)
-                        .filter(found -> found.state() == Snapshot.State.READY)
-                        .isPresent();
     }
 
     /** A recovery takes orders back, until the groups say which have happened. */

@@ -70,6 +70,14 @@ final class Rest {
                 || volume.lifecycle().size().pendingBytes().isPresent();
     }
 
+    /** Of a volume that is being deleted, some groups may have dropped all. */
+    static boolean isReady(Volume volume, long snapshot) {
+        return volume.state() != Volume.State.DELETING
+                && volume.snapshot(snapshot)
+                        .filter(found -> found.state() == Snapshot.State.READY)
+                        .isPresent();
+    }
+
     static boolean awaitsMoves(MetaState state) {
         return !state.moves().poolChanges().isEmpty()
                 || !state.moves().retirement().groups().isEmpty();

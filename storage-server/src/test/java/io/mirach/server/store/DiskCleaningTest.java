@@ -123,7 +123,7 @@ class DiskCleaningTest {
         ChunkStore group = group(0);
         fill(group, 56, block -> block % 7 != 0);
         leave(10 * MIB);
-        until(() -> !group.isSpaceLow());
+        until(() -> !group.freeSpace().isLow());
         assertThat(leastFreeBytes.get()).isGreaterThanOrEqualTo(4 * MIB);
         assertThat(read(group, 7)).containsExactly(0, 1, 1, 1, 1, 1, 1);
     }

@@ -73,7 +73,7 @@ class FullDiskTest {
     private long writeUntilLow() {
         byte[] bytes = new byte[4096];
         long block = 0;
-        while (!store.isSpaceLow()) {
+        while (!store.freeSpace().isLow()) {
             assertThat(block * 4096).as("bytes written").isLessThan(DISK_BYTES);
             try (ChunkBatch batch = store.begin()) {
                 for (int i = 0; i < BATCH; i++) {
@@ -103,7 +103,7 @@ class FullDiskTest {
     }
 
     private void awaitRoom() {
-        Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> !store.isSpaceLow());
+        Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> !store.freeSpace().isLow());
     }
 
     private void requireIntact(long firstBlock, long endBlock, int step) {

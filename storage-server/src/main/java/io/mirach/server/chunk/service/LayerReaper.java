@@ -268,7 +268,7 @@ public final class LayerReaper implements AutoCloseable {
                 .isPresent()) {
             // A flattened clone shares its parent's blocks, but not on a rebuilt replica.
             boolean fits =
-                    !store.isSpaceLow()
+                    !store.freeSpace().isLow()
                             && chunks.peerRoom().gate(id).admitsWrites()
                             && store.diskLiveBytes()
                                     < FreeSpace.maxLiveBytes(store.freeSpace().totalBytes());
