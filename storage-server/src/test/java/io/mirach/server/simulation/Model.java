@@ -393,6 +393,7 @@ final class Model {
 
     /** The target may get the slots before all of its replicas have the snapshots. */
     private void interrupted(ClusterImage map, SlotMove move) {
+        tally.stoppedMove();
         SlotMoves.family(map, move.root())
                 .forEach(
                         volume ->

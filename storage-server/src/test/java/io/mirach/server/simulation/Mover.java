@@ -9,10 +9,11 @@ import io.mirach.model.SlotBits;
 import io.mirach.model.Volume;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.MoveChanges;
 import io.mirach.server.metadata.MoveCommand;
+import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.metadata.move.SlotMove;
 import io.mirach.server.simulation.world.World;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -56,28 +57,41 @@ final class Mover {
                 cluster.order("remove a pool", api -> api.pools().remove(group.poolName()));
             }
         } else {
-            begin(world.oneOf(volumes), group);
+            MetaState state = cluster.model.state();
+            List<Volume> ready =
+                    volumes.stream()
+                            .filter(
+                                    volume ->
+                                            MoveChanges.obstacle(
+                                                            state, RecoveryHold.of(state), volume)
+                                                    .isEmpty())
+                            .toList();
+            if (!ready.isEmpty() || world.chance(0.1)) {
+                begin(world.oneOf(ready.isEmpty() ? volumes : ready));
+            }
         }
     }
 
-    private void begin(Volume volume, PlacementGroup target) {
-        MetaState state = cluster.model.state();
+    private void begin(Volume volume) {
+        ClusterImage map = cluster.map();
         PlacementGroupId source = world.oneOf(volume.slots());
-        long slotBits =
-                SlotBits.in(volume, source)
-                        & (world.chance(0.4) ? SlotBits.ALL : world.random().nextLong());
-        if (!source.equals(target.id())
-                && Collections.disjoint(state.moves().busyGroups(), List.of(source, target.id()))
-                && (volume.origin().isEmpty() || world.chance(0.05))) {
+        List<PlacementGroupId> targets =
+                map.placementGroups().values().stream()
+                        .filter(
+                                group ->
+                                        group.poolName().equals(map.poolOf(volume))
+                                                && !group.id().equals(source))
+                        .map(PlacementGroup::id)
+                        .toList();
+        if (!targets.isEmpty() && !cluster.model.state().moves().busyGroups().contains(source)) {
+            PlacementGroupId target = world.oneOf(targets);
+            long slotBits =
+                    SlotBits.in(volume, source)
+                            & (world.chance(0.4) ? SlotBits.ALL : world.random().nextLong());
             log(
-                    "move slots of " + volume.name() + " from " + source + " to " + target.id(),
+                    "move slots of " + volume.name() + " from " + source + " to " + target,
                     new MoveCommand.BeginMove(
-                            volume.id(),
-                            source,
-                            target.id(),
-                            slotBits,
-                            SlotMove.Reason.REBALANCE,
-                            0));
+                            volume.id(), source, target, slotBits, SlotMove.Reason.REBALANCE, 0));
         }
     }
 

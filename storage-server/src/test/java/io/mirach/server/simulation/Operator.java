@@ -182,8 +182,11 @@ final class Operator {
         return cluster.level().inForce() == ClusterLevel.NEWEST;
     }
 
-    /** One permanent loss. A replica of the meta group always survives. */
-    void destroy() {
+    /**
+     * One permanent loss, of a quorum if that is asked for. A replica of the meta group always
+     * survives.
+     */
+    void destroy(boolean ofQuorum) {
         FakeGroup meta = cluster.raft.group(cluster.map().metaGroupId()).orElseThrow();
         UUID survivor = world.oneOf(meta.members().voters().stream().sorted().toList());
         List<SimulatedNode> others =
@@ -197,7 +200,7 @@ final class Operator {
                                 world.oneOf(List.copyOf(cluster.map().placementGroups().values()))
                                         .raftGroupId())
                         .orElse(meta);
-        switch (world.random().nextInt(12)) {
+        switch (ofQuorum ? world.random().nextInt(2, 6) : world.random().nextInt(12)) {
             case 0 -> loseDisk(node, world.oneOf(node.disks()));
             case 1 -> {
                 node.crash();
@@ -228,7 +231,11 @@ final class Operator {
                 victims.forEach(victim -> cluster.network.cut(victim.name(), node.name(), nanos));
             }
         }
-        world.pause(nanos);
+        if (world.chance(0.5)) {
+            cluster.awaitStepOfMove(3 * World.SECOND);
+        } else {
+            world.pause(nanos);
+        }
         for (SimulatedNode node : among) {
             for (UUID dir : node.disks()) {
                 if (group.hasQuorum() && group.members().voters().contains(dir)) {

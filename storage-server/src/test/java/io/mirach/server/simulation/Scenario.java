@@ -18,6 +18,18 @@ import java.util.function.BooleanSupplier;
  * must come to rest.
  */
 final class Scenario {
+    /** What a seed has beside guests, owners and moves. */
+    enum Kind {
+        /** An idle time at the end. */
+        PLAIN,
+        TENANTS,
+        /** It begins at an older level, and is raised in the first storm. */
+        OLD,
+        SHARERS,
+        /** Only one storm, with sharers half of the time, and mostly with the loss of a quorum. */
+        MOVES
+    }
+
     private static final int STORMS = 2;
     private static final long CALM_NANOS = 240 * World.SECOND;
     // An idle disk defragments once a minute.
@@ -25,23 +37,24 @@ final class Scenario {
 
     private final SimulatedCluster cluster;
     private final World world;
+    private final Kind kind;
     private final Operator operator;
     private final VolumeOwner owner;
     private final Map<String, CompletableFuture<Void>> workers = new TreeMap<>();
     private Optional<Driver> driver = Optional.empty();
     private boolean storming;
 
-    Scenario(SimulatedCluster cluster) {
+    Scenario(SimulatedCluster cluster, Kind kind) {
+        this.kind = kind;
         this.cluster = cluster;
         this.world = cluster.world;
         this.operator = new Operator(cluster);
         this.owner = new VolumeOwner(cluster, cluster::order, any -> true);
     }
 
-    /**
-     * @param isOld whether the cluster begins at an older level, and is raised in the first storm
-     */
-    void run(Path folder, boolean hasSharers, boolean isOld) {
+    void run(Path folder) {
+        boolean isOld = kind == Kind.OLD;
+        boolean hasSharers = kind == Kind.SHARERS || (kind == Kind.MOVES && world.chance(0.5));
         world.after(
                 (STORMS + 5) * CALM_NANOS,
                 () -> world.fail(new AssertionError("an order of the operator never ends")));
@@ -69,7 +82,7 @@ final class Scenario {
             users.put("the sharers", sharers::act);
             clients.addAll(sharers.gateways);
         }
-        for (int i = 0; i < STORMS; i++) {
+        for (int i = 0; i < (kind == Kind.MOVES ? 1 : STORMS); i++) {
             storming = true;
             guests.forEach(guest -> work(guest.process.name(), guest.process, guest::act));
             users.forEach((name, step) -> work(name, owners, step));
@@ -92,7 +105,7 @@ final class Scenario {
         }
         driver.ifPresent(Driver::removeGateway);
         owner.cloneKeptSnapshots();
-        if (!cluster.hasTenants && !hasSharers && !isOld) {
+        if (kind == Kind.PLAIN) {
             workers.put("the last writer", guests.get(0).process.start(guests.get(0)::scatter));
             world.pause(IDLE_NANOS);
             awaitRest(() -> true);
@@ -152,7 +165,12 @@ final class Scenario {
         int raiseFrom = world.random().nextInt(6);
         int fillAt = world.chance(0.5) ? world.random().nextInt(4) : -1;
         for (int step = 0; step < 7; step++) {
-            world.pause(world.random().nextLong(3 * World.SECOND));
+            long nanos = world.random().nextLong(3 * World.SECOND);
+            if (world.chance(0.3)) {
+                cluster.awaitStepOfMove(nanos);
+            } else {
+                world.pause(nanos);
+            }
             if (step == changeAt) {
                 operator.change();
             }
@@ -163,7 +181,7 @@ final class Scenario {
                 cluster.disks.fillSome();
             }
             if (step == lossAt) {
-                operator.destroy();
+                operator.destroy(kind == Kind.MOVES && world.chance(0.8));
             } else {
                 operator.disturb(guests);
             }

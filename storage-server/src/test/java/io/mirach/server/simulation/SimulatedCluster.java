@@ -33,11 +33,13 @@ import io.netty.buffer.ByteBufUtil;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** The nodes of one seed, and the way to their API. */
@@ -57,6 +59,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
     final Mailbox mailbox;
     private final Tally tally;
     private int names;
+    private final Map<String, CompletableFuture<Void>> awaited = new HashMap<>();
     private String folderName = "";
 
     SimulatedCluster(World world, boolean hasTenants, Tally tally) {
@@ -112,6 +115,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
                                 + ": "
                                 + replies.get(i));
                 tally.commands.add(name);
+                Optional.ofNullable(awaited.remove(name)).ifPresent(step -> step.complete(null));
                 if (name.equals("Open") && ((ChunkReply) replies.get(i)).code() == ErrorCode.OK) {
                     tally.moved();
                 }
@@ -149,6 +153,26 @@ final class SimulatedCluster implements FakeRaft.Observer {
         }
         nodes.forEach(SimulatedNode::start);
         SimulatedInit.form(nodes, world.random().nextInt(2, 4), level);
+    }
+
+    /**
+     * Waits until a group applies one step of a move, or for so long. A fault would rarely meet
+     * these moments by chance.
+     */
+    void awaitStepOfMove(long nanos) {
+        String step =
+                world.oneOf(
+                        List.of(
+                                "OpenWhole",
+                                "BeginMove",
+                                "PutPage",
+                                "Freeze",
+                                "Freeze",
+                                "PutWindows",
+                                "Open",
+                                "Open",
+                                "Place"));
+        world.await(awaited.computeIfAbsent(step, any -> new CompletableFuture<>()), nanos);
     }
 
     String newName(String prefix) {

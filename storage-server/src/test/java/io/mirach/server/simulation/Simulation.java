@@ -32,7 +32,12 @@ public final class Simulation {
     // A failed seed leaves its stores open.
     private static final int MOST_FAILURES = Integer.getInteger("mirach.failures", 1);
 
-    private static final int KINDS_OF_SEEDS = 4;
+    private static final List<Scenario.Kind> KINDS =
+            List.of(
+                    Scenario.Kind.PLAIN,
+                    Scenario.Kind.TENANTS,
+                    Scenario.Kind.OLD,
+                    Scenario.Kind.SHARERS);
     private static final int COLLECT_EVERY = 10;
 
     private Simulation() {}
@@ -42,28 +47,36 @@ public final class Simulation {
         List<String> words = new ArrayList<>(List.of(arguments));
         boolean traces = words.remove("--trace");
         boolean backups = words.remove("--backups");
+        boolean moves = words.remove("--moves");
         long[] seeds =
                 words.stream().allMatch(word -> word.matches("\\d{1,7}(-\\d{1,7})?"))
                         ? words.stream().flatMapToLong(Simulation::seeds).toArray()
                         : new long[0];
         if (seeds.length == 0) {
-            System.err.println("usage: ops/simulate [--backups] [--trace] SEED|FIRST-LAST...");
+            System.err.println(
+                    "usage: ops/simulate [--backups|--moves] [--trace] SEED|FIRST-LAST...");
             System.exit(2);
         }
         Tally tally = new Tally();
         Map<String, Integer> successes = new TreeMap<>();
         int failures = 0;
         for (int i = 0; i < seeds.length && failures < MOST_FAILURES; i++) {
-            boolean tenants = seeds[i] % KINDS_OF_SEEDS == 1;
-            boolean old = seeds[i] % KINDS_OF_SEEDS == 2;
-            boolean sharers = seeds[i] % KINDS_OF_SEEDS == 3;
+            Scenario.Kind kind =
+                    moves ? Scenario.Kind.MOVES : KINDS.get((int) (seeds[i] % KINDS.size()));
             BiConsumer<World, Path> scenario =
                     backups
                             ? (world, folder) -> new BackupScenario(world, folder, successes).run()
                             : (world, folder) -> {
-                                new Scenario(new SimulatedCluster(world, tenants, tally))
-                                        .run(folder, sharers, old);
-                                tally.checkSeed(world);
+                                new Scenario(
+                                                new SimulatedCluster(
+                                                        world,
+                                                        kind == Scenario.Kind.TENANTS,
+                                                        tally),
+                                                kind)
+                                        .run(folder);
+                                if (!moves) {
+                                    tally.checkSeed(world);
+                                }
                             };
             if (!passes(
                     seeds[i],
@@ -73,7 +86,7 @@ public final class Simulation {
                 failures++;
                 System.out.println(
                         "replay: ops/simulate "
-                                + (backups ? "--backups " : "")
+                                + (backups ? "--backups " : moves ? "--moves " : "")
                                 + "--trace "
                                 + seeds[i]);
             }
@@ -83,6 +96,9 @@ public final class Simulation {
             System.out.println("excused: " + excused + " " + BackupScenario.EXCUSED);
             System.out.println("steps that succeeded: " + successes);
             System.exit(failures > 0 ? 1 : 0);
+        }
+        if (moves) {
+            System.exit(tally.reportMoves() && failures == 0 ? 0 : 1);
         }
         List<String> missed =
                 Commands.SIMULATED.stream()

@@ -51,6 +51,7 @@ final class Tally {
     private final Set<Reached> ofSeed = EnumSet.noneOf(Reached.class);
     private int seeds;
     private int moves;
+    private int stoppedMoves;
     private long checked;
     private long excused;
     private long checkedBeforeSeed;
@@ -97,6 +98,10 @@ final class Tally {
         reach(Reached.MOVED);
     }
 
+    void stoppedMove() {
+        stoppedMoves++;
+    }
+
     private void reach(Reached what) {
         if (ofSeed.add(what)) {
             seedsThat.merge(what, 1, Integer::sum);
@@ -106,6 +111,22 @@ final class Tally {
     void checkSeed(World world) {
         long count = checked - checkedBeforeSeed;
         world.check(count >= LEAST_CHECKED_READS, () -> "only " + count + " reads were checked");
+    }
+
+    /** The same for short seeds that are about moves. */
+    boolean reportMoves() {
+        System.out.printf(
+                Locale.ROOT,
+                "%d seeds finished %d moves, and recoveries stopped %d; reads of blocks: %d checked, %d excused%n",
+                seeds,
+                moves,
+                stoppedMoves,
+                checked,
+                excused);
+        return seeds < SEEDS_FOR_SHARE
+                || (moves >= seeds
+                        && checked >= (long) LEAST_CHECKED_READS * seeds
+                        && checked > 2 * excused);
     }
 
     /** Prints it, and returns whether it is enough. */
