@@ -83,8 +83,11 @@ final class BlockWriter {
         long extent = copy.block() / blocksPerExtent;
         ExtentRecord record = extents.get(copy.layer(), extent, blocksPerExtent);
         boolean neverChanged = copy.changedIndex() < 0;
-        if (appliedIndex > copy.position().index()
-                && record.lastChangedIndex() > copy.position().index()) {
+        // Without a record, the layer was made anew for a slot that has returned.
+        boolean changedSince =
+                record.lastChangedIndex() > copy.position().index()
+                        || (record.lastChangedIndex() < 0 && !neverChanged);
+        if (appliedIndex > copy.position().index() && changedSince) {
             return false;
         }
         int bit = (int) (copy.block() % blocksPerExtent);

@@ -83,7 +83,19 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
                 volume.head(),
                 restsOn,
                 tables.tiedLayer(volume.volume())
-                        .flatMap(tied -> snapshotBelow(tables, tied.layer())));
+                        .flatMap(
+                                tied ->
+                                        snapshotBelow(tables, tied.layer())
+                                                .map(
+                                                        origin ->
+                                                                tied.work()
+                                                                                .filter(
+                                                                                        work ->
+                                                                                                !work
+                                                                                                        .isMerge())
+                                                                                .isPresent()
+                                                                        ? origin.flattening()
+                                                                        : origin)));
     }
 
     private static Optional<Origin> snapshotBelow(GroupTables tables, LayerId top) {

@@ -201,21 +201,20 @@ final class SlotChanges {
                         order.isTarget() ? Phase.ARRIVING : Phase.LEAVING,
                         order.movingBits()));
         if (order.isTarget()) {
-            rewindMerges(order.family());
+            rewindWork(order.family());
         }
         return ErrorCode.OK;
     }
 
-    /** A merge downwards deletes the upper layer, with whatever has arrived behind its cursor. */
-    private void rewindMerges(Set<VolumeId> family) {
+    /**
+     * What arrives behind its cursor, a merge downwards would delete, and a flatten would not copy.
+     */
+    private void rewindWork(Set<VolumeId> family) {
         for (LayerId id : changes.tables().unsettled()) {
             LayerRecord layer = changes.tables().layer(id).orElseThrow();
-            if (family.contains(layer.volume())
-                    && layer.work()
-                            .filter(work -> work.kind() == LayerWork.Kind.DOWN)
-                            .isPresent()) {
+            if (family.contains(layer.volume()) && layer.work().isPresent()) {
                 LayerRecord rewound =
-                        layer.withWork(Optional.of(new LayerWork(LayerWork.Kind.DOWN, 0)));
+                        layer.withWork(layer.work().map(work -> new LayerWork(work.kind(), 0)));
                 requireNonNull(batch).putLayer(rewound);
                 changes.set(changes.tables().with(rewound));
             }

@@ -74,7 +74,12 @@ final class Adoption {
         }
         Volume adopted = withSize(withLayers(known.orElseGet(this::found)));
         boolean mayHaveMoved = state.moves().begun();
-        Volume volume = withGapsTold(withOrigin(mayHaveMoved ? withServedSlots(adopted) : adopted));
+        Volume volume =
+                withGapsTold(
+                        withOrigin(
+                                mayHaveMoved
+                                        ? withServedSlots(withBegunFlatten(adopted))
+                                        : adopted));
         ClusterImage next = ImageEdit.put(image, volume);
         if (!image.hasProject(volume.project()) && known.isEmpty()) {
             next =
@@ -88,6 +93,14 @@ final class Adoption {
         SlotMoves moves = mayHaveMoved ? inOnePool(state.moves(), volume) : state.moves();
         return AttachmentChanges.toAdmit(
                 state.with(moves).with(noted(volume)), next, image.accessTo(volume.id()));
+    }
+
+    /** Else its groups would cut the tie behind the map's back, and refuse every move. */
+    private Volume withBegunFlatten(Volume volume) {
+        return stock.held().stream()
+                        .anyMatch(held -> held.origin().filter(Origin::flattens).isPresent())
+                ? volume.withOrigin(volume.origin().map(Origin::flattening))
+                : volume;
     }
 
     /** A clone that no group has freed lies where its parent does. */

@@ -10,6 +10,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeTable;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Grant;
@@ -17,6 +18,7 @@ import io.mirach.model.trust.Trust;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Holds;
 import io.mirach.server.metadata.move.Retirement;
+import io.mirach.server.metadata.move.SlotMove;
 import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.metadata.trust.Authority;
 import io.mirach.server.metadata.trust.Security;
@@ -29,6 +31,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.pcollections.PMap;
 
 /**
  * The order to recover the meta group, and what it makes of the survivor's state. It never fails:
@@ -65,15 +68,10 @@ public record MetaRebuild(
         long admission = Math.max(floor, drawn.nextAdmission());
         int least = level.filter(noted -> noted >= ClusterLevel.MOVES).orElse(LEVEL);
         Retirement retired = old.moves().retirement();
+        ClusterImage placed = placed(old.image().orElse(topology), retired, floor);
         MetaState next =
                 old.with(
-                                fenced(
-                                                placed(
-                                                        old.image().orElse(topology),
-                                                        retired,
-                                                        floor),
-                                                admission,
-                                                floor)
+                                fenced(placed, admission, floor)
                                         .at(Math.max(floor, old.version() + 1)),
                                 new MetaState.Counters(
                                         Math.max(floor, drawn.nextVolume()),
@@ -90,7 +88,7 @@ public record MetaRebuild(
                                 new SlotMoves(
                                         Math.max(least, old.level().inForce())
                                                 >= ClusterLevel.MOVES,
-                                        SlotMoves.NONE.underWay(),
+                                        keptCopies(old.moves(), placed),
                                         SlotMoves.NONE.poolChanges(),
                                         old.moves().interrupted(),
                                         new Retirement(
@@ -151,6 +149,22 @@ public record MetaRebuild(
                 own.gateways(),
                 own.projects(),
                 newest.layout());
+    }
+
+    /** Only an operator gives up the copy of a move that differed. */
+    private static PMap<VolumeId, SlotMove> keptCopies(SlotMoves moves, ClusterImage image) {
+        return moves.underWay()
+                .minusAll(
+                        moves.underWay().values().stream()
+                                .filter(
+                                        move ->
+                                                move.phase() != SlotMove.Phase.DIFFERS
+                                                        || !image.volumes().containsKey(move.root())
+                                                        || !image.placementGroups()
+                                                                .keySet()
+                                                                .containsAll(move.groups()))
+                                .map(SlotMove::root)
+                                .toList());
     }
 
     /**

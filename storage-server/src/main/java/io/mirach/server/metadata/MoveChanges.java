@@ -173,18 +173,28 @@ public final class MoveChanges {
     static MetaState interrupted(MetaState state, ClusterImage image, PlacementGroupId recovered) {
         SlotMoves moves = state.moves();
         for (SlotMove move : state.moves().underWay().values()) {
-            List<Volume> family = SlotMoves.family(image, move.root());
+            Volume root = requireNonNull(image.volumes().get(move.root()));
             boolean isOfMove = move.groups().contains(recovered);
-            if (!isOfMove && !family.get(0).slots().contains(recovered)) {
+            if (move.phase() == SlotMove.Phase.DIFFERS
+                    || (!isOfMove && !root.slots().contains(recovered))) {
                 continue;
             }
-            boolean isOpen = move.phase().isShared() || move.phase() == SlotMove.Phase.STOPPING;
+            // A move that was cancelled because its source died may have the better copy.
+            boolean wasCancelled =
+                    move.phase() == SlotMove.Phase.ENDING
+                            && move.source().equals(recovered)
+                            && (SlotBits.in(root, recovered) & move.slotBits()) != 0;
+            boolean isOpen =
+                    move.phase().isShared()
+                            || move.phase() == SlotMove.Phase.STOPPING
+                            || wasCancelled;
             moves =
                     isOpen
                             ? moves.with(move.in(SlotMove.Phase.STOPPING, image.version()))
                             : PoolChanges.withoutFinished(
                                     moves.withoutMove(move.root()), image, move.root());
-            for (Volume volume : isOpen && isOfMove ? family : List.<Volume>of()) {
+            for (Volume volume :
+                    isOpen && isOfMove ? SlotMoves.family(image, root.id()) : List.<Volume>of()) {
                 moves =
                         moves.withInterrupted(
                                 moves.interrupted()

@@ -40,13 +40,17 @@ final class Arrival implements MoveJob.Work {
     private static final long SHORT_ROUND_BYTES = 8 << 20;
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    private static final long LAGGING_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private record Page(MoveCursor from, List<Span> spans) {}
 
     private final MoveJob job;
     private final PeerRoom peers;
     private final CopyPace pace;
     private final MoveSource source;
-    private boolean compared;
+    // The entry of the target at which the comparison ended, and when that was.
+    private long comparedIndex = -1;
+    private long comparedNanos;
     private long lastRoundBytes = Long.MAX_VALUE / 4;
 
     Arrival(MoveJob job, GroupOrders groups, PeerRoom peers, CopyPace.Limit limit) {
@@ -67,15 +71,21 @@ final class Arrival implements MoveJob.Work {
                 if (job.isDecided()) {
                     cutOver();
                 } else if (catchUp()) {
-                    Optional<MoveCursor> difference = compared ? Optional.empty() : compareBefore();
-                    if (difference.isPresent()) {
-                        return job.differsAt(difference.get());
-                    }
-                    // A comparison takes time, so another round follows it.
-                    if (compared) {
+                    if (comparedIndex < 0) {
+                        // It takes time, so another round follows it.
+                        Optional<MoveCursor> difference = compareBefore();
+                        if (difference.isPresent()) {
+                            return job.differsAt(difference.get());
+                        }
+                        comparedIndex = job.group.machine().visibleIndex();
+                        comparedNanos = Scheduler.nanoTime();
+                    } else if (job.group.isOnAllVoters(comparedIndex)) {
                         job.offerCutover(REST_NANOS);
+                    } else if (Scheduler.nanoTime() - comparedNanos < LAGGING_NANOS) {
+                        job.pause(REST_NANOS);
+                    } else {
+                        return Stage.DEGRADED;
                     }
-                    compared = true;
                 }
             }
             return prove();

@@ -49,6 +49,7 @@ public final class MoveDriver {
     // Requests by a map from before the last move still find the group.
     private static final long EMPTY_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long SETTLED_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long NOT_YET_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final MetaGroup meta;
@@ -59,7 +60,7 @@ public final class MoveDriver {
     // The steps that are under way, or ended a moment ago, with the time when they may be taken
     // again.
     private final Map<String, Long> taken = new ConcurrentHashMap<>();
-    private final Map<PlacementGroupId, Long> settledAtNanos = new ConcurrentHashMap<>();
+    private final Map<PlacementGroupId, Long> restsUntilNanos = new ConcurrentHashMap<>();
     private final Map<PlacementGroupId, Long> emptyAtNanos = new HashMap<>();
     private final Set<Long> keptCopies = ConcurrentHashMap.newKeySet();
 
@@ -121,10 +122,10 @@ public final class MoveDriver {
         ClusterImage image = state.image().orElseThrow();
         long now = Scheduler.nanoTime();
         notes.forgetOld(state.moves());
-        settledAtNanos.values().removeIf(atNanos -> now - atNanos > SETTLED_NANOS);
+        restsUntilNanos.values().removeIf(untilNanos -> now - untilNanos >= 0);
         RecoveryHold hold = RecoveryHold.of(state);
         SlotPlan plan = new SlotPlan(state, sight, root -> canMove(state, hold, root));
-        List<SlotChoice> choices = plan.choices(settledAtNanos::containsKey);
+        List<SlotChoice> choices = plan.choices(restsUntilNanos::containsKey);
         if (!choices.isEmpty()) {
             Set<String> overBudget = seen.disks().snapshotBudget(image).nodesFrom(100).keySet();
             // Retirement frees the tables of a whole group.
@@ -173,19 +174,24 @@ public final class MoveDriver {
                                                         .poolChanges()
                                                         .containsKey(root.id())))
                 .thenAccept(
-                        isWorthIt -> {
-                            if (!isWorthIt) {
+                        outcome -> {
+                            if (outcome == MoveSteps.Outcome.NO_SLOT_FITS) {
                                 choice.root()
-                                        .ifPresentOrElse(
+                                        .ifPresent(
                                                 root ->
                                                         notes.setBack(
                                                                 root,
                                                                 "its next slot does not fit into "
-                                                                        + choice.target()),
-                                                () ->
-                                                        settledAtNanos.put(
-                                                                choice.source(),
-                                                                Scheduler.nanoTime()));
+                                                                        + choice.target()));
+                            }
+                            // Each try of rebalancing reads the records of two whole groups.
+                            if (outcome != MoveSteps.Outcome.BEGUN && choice.root().isEmpty()) {
+                                restsUntilNanos.put(
+                                        choice.source(),
+                                        Scheduler.nanoTime()
+                                                + (outcome == MoveSteps.Outcome.NOT_YET
+                                                        ? NOT_YET_NANOS
+                                                        : SETTLED_NANOS));
                             }
                         });
     }

@@ -47,6 +47,8 @@ final class MoveMessages {
         DONE,
         /** The target has no space. */
         FULL,
+        /** A replica of the target does not keep up, so the source could not be released. */
+        DEGRADED,
         /** The two groups disagree. */
         DIFFERS
     }
@@ -104,7 +106,8 @@ final class MoveMessages {
     record Survey(Address at, Optional<VolumeId> root) {}
 
     /**
-     * @param bytes of the whole group
+     * @param index the newest entry that the group has applied
+     * @param bytes of the family that was asked for, or else of the whole group
      */
-    record Surveyed(long bytes, List<SlotChoice.Family> families) {}
+    record Surveyed(long index, long bytes, List<SlotChoice.Family> families) {}
 }

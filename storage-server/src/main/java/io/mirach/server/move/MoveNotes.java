@@ -1,5 +1,6 @@
 package io.mirach.server.move;
 
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.metadata.move.SlotMove;
@@ -16,6 +17,7 @@ public final class MoveNotes {
 
     private record Setback(String why, long atNanos) {}
 
+    private final Map<SlotMove, Long> arrivedAtNanos = new ConcurrentHashMap<>();
     private final Map<Long, Long> copiedBytes = new ConcurrentHashMap<>();
     private final Map<VolumeId, Setback> setbacks = new ConcurrentHashMap<>();
 
@@ -32,6 +34,19 @@ public final class MoveNotes {
     void copied(SlotMove move, long bytes) {
         copiedBytes.put(move.id(), bytes);
         setbacks.remove(move.root());
+    }
+
+    void arrived(SlotMove move) {
+        arrivedAtNanos.put(move, Scheduler.nanoTime());
+    }
+
+    /** What moves have brought a group so lately that its count of live bytes may lack it. */
+    long arrivedBytes(PlacementGroupId group) {
+        arrivedAtNanos.values().removeIf(atNanos -> Scheduler.nanoTime() - atNanos > REST_NANOS);
+        return arrivedAtNanos.keySet().stream()
+                .filter(move -> move.target().equals(group))
+                .mapToLong(SlotMove::bytes)
+                .sum();
     }
 
     void setBack(VolumeId root, String why) {

@@ -3,7 +3,6 @@ package io.mirach.server.move;
 import static java.util.Objects.requireNonNull;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.SlotBits;
 import io.mirach.model.Volume;
@@ -85,14 +84,7 @@ final class MoveSteps {
                     tend(image, move, Goal.CUT_OVER)
                             .thenCompose(progress -> release(move, progress));
             case ENDING ->
-                    inBoth(
-                                    move,
-                                    group ->
-                                            purge(
-                                                    Address.of(image, group),
-                                                    requireNonNull(
-                                                            image.volumes().get(move.root())),
-                                                    move.changedIn()))
+                    end(image, move)
                             .thenCompose(
                                     purged ->
                                             log(
@@ -109,6 +101,22 @@ final class MoveSteps {
                                             false));
             case STOPPING -> stop(image, move);
         };
+    }
+
+    /** The other copy goes only when the owner of the slots has shown that it is still there. */
+    private CompletableFuture<Void> end(ClusterImage image, SlotMove move) {
+        Volume root = requireNonNull(image.volumes().get(move.root()));
+        PlacementGroupId owner = root.slots().get(Long.numberOfTrailingZeros(move.slotBits()));
+        return place(Address.of(image, owner), root, move.changedIn(), true)
+                .thenCompose(
+                        placed ->
+                                inBoth(
+                                        move,
+                                        group ->
+                                                purge(
+                                                        Address.of(image, group),
+                                                        root,
+                                                        move.changedIn())));
     }
 
     private static CompletableFuture<Void> inBoth(
@@ -222,12 +230,16 @@ final class MoveSteps {
         if (progress.stage() == Stage.FULL) {
             return cancel(move, "a disk of " + move.target() + " is full");
         }
+        if (progress.stage() == Stage.DEGRADED) {
+            return cancel(move, "a replica of " + move.target() + " is down or behind");
+        }
         return isRealDifference(move, progress)
                 ? cancel(move, "its copy differed from the original")
                 : again();
     }
 
     private CompletableFuture<Void> release(SlotMove move, Progress progress) {
+        notes.arrived(move);
         if (progress.stage() == Stage.DONE) {
             return advance(move, Phase.ENDING);
         }
@@ -326,15 +338,21 @@ final class MoveSteps {
      * acknowledged, unless that was recovered.
      */
     private CompletableFuture<Void> stop(ClusterImage image, SlotMove move) {
-        PlacementGroup source = requireNonNull(image.placementGroups().get(move.source()));
-        long sourceIndex =
+        Address source = Address.of(image, move.source());
+        // A recovered log goes on behind all that its survivor had.
+        CompletableFuture<Long> sourceIndex =
                 source.raftGroupId().equals(move.sourceRaftGroup())
-                        ? Long.MAX_VALUE
-                        : source.recovery().orElseThrow().appliedIndex();
-        return order(
-                        image,
-                        move,
-                        new SlotOrder.StopMoves(move.target(), move.id(), move.id(), sourceIndex))
+                        ? CompletableFuture.completedFuture(Long.MAX_VALUE)
+                        : survey(image, move.source(), Optional.of(move.root()))
+                                .thenApply(Surveyed::index);
+        return sourceIndex
+                .thenCompose(
+                        index ->
+                                order(
+                                        image,
+                                        move,
+                                        new SlotOrder.StopMoves(
+                                                move.target(), move.id(), move.id(), index)))
                 .thenCompose(
                         stopped ->
                                 groups.volumes(
@@ -364,11 +382,14 @@ final class MoveSteps {
                         });
     }
 
-    /**
-     * Asks both groups what they hold, and begins a move. Completes with whether the source has any
-     * slot that is worth it.
-     */
-    CompletableFuture<Boolean> begin(
+    enum Outcome {
+        BEGUN,
+        NOT_YET,
+        NO_SLOT_FITS
+    }
+
+    /** Asks both groups what they hold, and begins a move. */
+    CompletableFuture<Outcome> begin(
             ClusterImage image, SlotChoice choice, Predicate<Volume> canMove) {
         return survey(image, choice.source(), choice.root())
                 .thenCompose(
@@ -395,7 +416,10 @@ final class MoveSteps {
                                                                                         choice
                                                                                                 .source()),
                                                                                 source.bytes(),
-                                                                                target.bytes());
+                                                                                target.bytes(),
+                                                                                notes.arrivedBytes(
+                                                                                        choice
+                                                                                                .target()));
                                                         if (root == null || slots == 0) {
                                                             continue;
                                                         }
@@ -417,11 +441,15 @@ final class MoveSteps {
                                                                             slots,
                                                                             choice.reason(),
                                                                             family.bytesIn(slots)))
-                                                                    .thenApply(begun -> true);
+                                                                    .thenApply(
+                                                                            begun -> Outcome.BEGUN);
                                                         }
                                                         waits = true;
                                                     }
-                                                    return CompletableFuture.completedFuture(waits);
+                                                    return CompletableFuture.completedFuture(
+                                                            waits
+                                                                    ? Outcome.NOT_YET
+                                                                    : Outcome.NO_SLOT_FITS);
                                                 }));
     }
 

@@ -41,6 +41,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Answers requests about moves for the groups that this node leads. Thread-safe; never blocks. */
 public final class MoveWorker implements AutoCloseable {
@@ -149,7 +150,7 @@ public final class MoveWorker implements AutoCloseable {
         return out;
     }
 
-    /** On a thread of its own: it reads every extent record of the group. */
+    /** On a thread of its own: it may read every extent record of the group. */
     private CompletableFuture<Surveyed> survey(Survey query) {
         return led(query.at())
                 .thenApplyAsync(
@@ -172,7 +173,11 @@ public final class MoveWorker implements AutoCloseable {
                         .map(layer -> tables.layer(layer).orElseThrow().volume())
                         .collect(Collectors.toSet());
         List<SlotChoice.Family> all =
-                tables.roots()
+                wanted.map(
+                                root ->
+                                        Stream.of(root)
+                                                .filter(known -> tables.volume(known).isPresent()))
+                        .orElseGet(tables::roots)
                         .map(
                                 root -> {
                                     Set<VolumeId> family = tables.descent(root);
@@ -183,9 +188,9 @@ public final class MoveWorker implements AutoCloseable {
                                 })
                         .toList();
         return new Surveyed(
+                group.machine().visibleIndex(),
                 all.stream().mapToLong(SlotChoice.Family::bytes).sum(),
                 all.stream()
-                        .filter(family -> wanted.map(family.root()::equals).orElse(true))
                         .sorted(Comparator.comparingLong(SlotChoice.Family::bytes).reversed())
                         .limit(MAX_FAMILIES)
                         .toList());

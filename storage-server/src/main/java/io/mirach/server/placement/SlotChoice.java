@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
  * @param root empty if any family will do
  * @param eligibleBits the slots to choose from
  * @param goalBytes no further slot is added beyond so much
- * @param targetLimitBytes what the target may hold at most, by its disks
+ * @param spaceBytes how much more the target may hold, by its disks
  */
 @NullMarked
 public record SlotChoice(
@@ -29,7 +29,7 @@ public record SlotChoice(
         long eligibleBits,
         int maxSlots,
         long goalBytes,
-        long targetLimitBytes) {
+        long spaceBytes) {
     /** Deleted snapshots keep their space during a move, so none takes long. */
     static final long MAX_BYTES = 64L << 30;
 
@@ -52,10 +52,12 @@ public record SlotChoice(
      * The slots to move; 0 if none fits, or helps.
      *
      * @param inSource the family's slots there
-     * @param sourceBytes and {@code targetBytes}: of the whole groups
+     * @param sourceBytes and {@code targetBytes}: of the whole groups, for rebalancing
+     * @param uncountedBytes what the target may have got since its space was counted
      */
-    public long slots(Family family, long inSource, long sourceBytes, long targetBytes) {
-        long limit = targetLimitBytes - targetBytes;
+    public long slots(
+            Family family, long inSource, long sourceBytes, long targetBytes, long uncountedBytes) {
+        long limit = spaceBytes - uncountedBytes;
         long eligible = eligibleBits & inSource;
         if (reason == SlotMove.Reason.REBALANCE) {
             if (sourceBytes <= 2 * targetBytes) {

@@ -167,7 +167,7 @@ public final class SlotPlan {
                         eligibleBits,
                         maxSlots,
                         goalBytes,
-                        target.bytes + load.spaceToGrow(target)));
+                        load.spaceToGrow(target)));
         occupy(source);
         occupy(target);
     }

@@ -23,6 +23,7 @@ import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.UnlessRecovered;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.move.SlotMove;
 import io.mirach.server.placement.VolumeStep;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,7 +141,10 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
         Volume volume = now.volumes().get(planned.id());
         return volume == null
                         || !volume.slots().contains(group)
-                        || state.moves().moveOf(now, volume).isPresent()
+                        || state.moves()
+                                .moveOf(now, volume)
+                                .filter(move -> move.phase() != SlotMove.Phase.DIFFERS)
+                                .isPresent()
                 ? orders
                 : List.of(
                         new SlotOrder.OpenWhole(

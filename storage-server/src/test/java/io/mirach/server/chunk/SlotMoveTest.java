@@ -12,11 +12,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.model.BlockRange;
 import io.mirach.model.Slot;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.server.store.StoreTampering;
+import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.failure.DamagedBlockException;
+import io.mirach.server.store.format.LayerWork;
 import io.mirach.server.store.format.MoveCursor;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -105,6 +108,58 @@ class SlotMoveTest extends TwoGroups {
                                     .nextBlock()));
         }
         assertThat(read(target, SECOND, BLOCK)).isEqualTo(7);
+    }
+
+    @Test
+    void aPausedFlattenCopiesWhatHasArrivedBehindItsCursor() {
+        write(source, BLOCK, 7);
+        IntStream.range(0, 3).forEach(i -> write(target, 2 * BLOCKS_PER_EXTENT + i, 1));
+        inBoth(() -> Commands.seal(HEAD, SECOND, HEAD.value()));
+        ok(source, opening(CLONE, CLONE_HEAD, Optional.of(HEAD.value()), 0, 1));
+        ok(target, opening(CLONE, CLONE_HEAD, Optional.of(HEAD.value()), 2));
+        Supplier<Optional<LayerWork>> work =
+                () -> target.machine.tables().layer(CLONE_HEAD).orElseThrow().work();
+        Runnable step =
+                () ->
+                        ok(
+                                target,
+                                ChunkCommandCodec.encode(
+                                        new ChunkCommand.CopyParents(
+                                                CLONE_HEAD,
+                                                work.get().orElseThrow().nextBlock(),
+                                                1),
+                                        ByteBufAllocator.DEFAULT));
+        code(target, order(new GroupOrder.Flatten(PG, CLONE)));
+        step.run();
+        assertThat(SimulatedChunks.volumesOf(target.machine).get(CLONE).origin())
+                .hasValueSatisfying(origin -> assertThat(origin.flattens()).isTrue());
+
+        ok(
+                source,
+                order(
+                        new SlotOrder.BeginMove(
+                                PG, VOLUME, MOVE, false, 0b011, MOVING, List.of(VOLUME, CLONE))));
+        ok(
+                target,
+                order(
+                        new SlotOrder.BeginMove(
+                                PG, VOLUME, MOVE, true, 0b100, MOVING, List.of(VOLUME, CLONE))));
+        cutOver();
+        ok(target, placing(0b110), purging(HEAD));
+        while (work.get().isPresent()) {
+            step.run();
+        }
+        assertThat(target.machine.store().extent(CLONE_HEAD, 1, BLOCKS_PER_EXTENT))
+                .hasValueSatisfying(record -> assertThat(record.present().cardinality()).isOne());
+    }
+
+    @Test
+    void aRepairFromBeforeALayerWasMadeAnewIsOutdated() {
+        write(source, BLOCK, 7);
+        BlockCopy copy = source.machine.copy(HEAD, BLOCK).orElseThrow();
+        ok(source, placing(0));
+
+        assertThat(source.machine.repair(copy)).isCompletedWithValue(Repair.OUTDATED);
     }
 
     @Test

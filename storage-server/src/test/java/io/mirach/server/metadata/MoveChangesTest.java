@@ -111,6 +111,23 @@ class MoveChangesTest {
         log(new VolumeCommand.VolumeOpened(CLONE));
     }
 
+    private UUID recover(PlacementGroupId id) {
+        PlacementGroup group = image().placementGroups().get(id);
+        UUID successor = new UUID(9, 9);
+        log(
+                new GroupCommand.RecoverGroup(
+                        id,
+                        group.raftGroupId(),
+                        group.replicaSet().version(),
+                        group.replicaSet().replicas().get(0),
+                        successor,
+                        5,
+                        1,
+                        1));
+        log(new GroupCommand.GroupRecovered(id, successor));
+        return successor;
+    }
+
     private boolean waits(Step step) {
         return WaitingSteps.waits(step, image(), state.moves());
     }
@@ -203,19 +220,7 @@ class MoveChangesTest {
         log(beginning(SOURCE, TARGET, SlotBits.ALL));
         advance(Phase.COPYING, Phase.DECIDED);
         SlotMove decided = move();
-        PlacementGroup group = image().placementGroups().get(SOURCE);
-        UUID successor = new UUID(9, 9);
-        log(
-                new GroupCommand.RecoverGroup(
-                        SOURCE,
-                        group.raftGroupId(),
-                        group.replicaSet().version(),
-                        group.replicaSet().replicas().get(0),
-                        successor,
-                        5,
-                        1,
-                        1));
-        log(new GroupCommand.GroupRecovered(SOURCE, successor));
+        UUID successor = recover(SOURCE);
 
         assertRefused(MoveCommand.AdvanceMove.of(decided, Phase.ENDING), "has gone on");
         assertThat(waits(new VolumeStep.OpenVolume(volume(DB)))).isTrue();
@@ -226,6 +231,24 @@ class MoveChangesTest {
 
         log(new GroupCommand.DiscardReplaced(SOURCE, successor));
         assertThat(state.moves().interrupted()).isEmpty();
+    }
+
+    @Test
+    void theTargetOfACancelledMoveIsAskedWhenItsSourceIsRecovered() {
+        log(beginning(SOURCE, TARGET, SlotBits.ALL));
+        advance(Phase.COPYING, Phase.ENDING);
+        recover(SOURCE);
+
+        assertThat(move().phase()).isEqualTo(Phase.STOPPING);
+    }
+
+    @Test
+    void aCopyThatDifferedOutlastsARecovery() {
+        log(beginning(SOURCE, TARGET, SlotBits.ALL));
+        advance(Phase.COPYING, Phase.DECIDED, Phase.DIFFERS);
+        log(new GroupCommand.DiscardReplaced(TARGET, recover(TARGET)));
+
+        assertThat(move().phase()).isEqualTo(Phase.DIFFERS);
     }
 
     @Test

@@ -22,6 +22,7 @@ import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.event.EventLog;
+import io.mirach.server.metadata.move.SlotMove;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -54,6 +55,7 @@ class RecoveredFieldsTest {
         the groups tell the size: SizeOrder.version SizeOrder.pendingBytes SizeOrder.reconnect
         comparisons and a move of the meta group start over: Proofs.all Proofs.generation ReplicaSet.move
         codes may have been used: Security.invitations
+        moves are taken back: SlotMoves.poolChanges Retirement.groups Retirement.pools
         a preempt may be lost: VolumeAccess.reservations
         new chains begin: Chain.phase Chain.split Schedule.chains Index.chains Index.schedules
         followers are suspended: Follower.phase Follower.promotion Follower.problem Content.fallback
@@ -84,6 +86,8 @@ class RecoveredFieldsTest {
         given.put("AlertState.target", AlertCommandTest.webhook(NAME, ""));
         given.put("Audience.owner", Optional.of("qemu"));
         given.put("Pool.replicas", 5);
+        // MoveChangesTest shows what becomes of the other phases.
+        given.put("SlotMove.phase", SlotMove.Phase.DIFFERS);
         given.put("Gateway.nvmeUris", List.of("nvme://127.0.0.1:4420"));
         given.put("Chain.phase", Chain.Phase.SCHEDULED);
         given.put("Invitation.grant", Grant.ofNode("node"));

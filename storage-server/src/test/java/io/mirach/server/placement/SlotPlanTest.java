@@ -133,7 +133,8 @@ class SlotPlanTest {
                                     volume.id(), Collections.nCopies(Slot.COUNT, slotBytes), false),
                             SlotBits.in(volume, choice.source()),
                             bytesOf(choice.source()),
-                            bytesOf(choice.target()));
+                            bytesOf(choice.target()),
+                            0);
             if (slots != 0 && choice.root().orElse(volume.id()).equals(volume.id())) {
                 cluster.log(
                         new MoveCommand.BeginMove(

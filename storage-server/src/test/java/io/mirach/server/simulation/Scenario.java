@@ -65,6 +65,7 @@ final class Scenario {
             operator.createPool();
         }
         List<Guest> guests = List.of(new Guest(cluster, "g1"), new Guest(cluster, "g2"));
+        cluster.network.makeReleased("g2");
         SimulatedProcess owners = new SimulatedProcess(world, "owner");
         Map<String, Runnable> users =
                 new TreeMap<>(
