@@ -7,6 +7,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.format.LayerWork;
+import io.mirach.server.store.format.SlotState;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.read.StoredTables;
@@ -248,6 +249,18 @@ public final class GroupTables {
                 .flatMap(layer -> ownerOf(layer).stream())
                 .map(state -> state.volume().volume())
                 .findFirst();
+    }
+
+    /**
+     * The state of the nearest volume below one that may have blocks of slots that are not served.
+     */
+    Optional<SlotState> keptBelow(VolumeId volume) {
+        return parentOf(volume)
+                .flatMap(
+                        parent ->
+                                Optional.of(volumes.get(parent).volume().slots())
+                                        .filter(slots -> slots.phase() == SlotState.Phase.KEPT)
+                                        .or(() -> keptBelow(parent)));
     }
 
     /** The slots that a volume or any of its clones is served in. */

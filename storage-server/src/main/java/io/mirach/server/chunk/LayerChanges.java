@@ -1,12 +1,15 @@
 package io.mirach.server.chunk;
 
 import io.mirach.model.LayerId;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.format.LayerWork;
 import io.mirach.server.store.format.LayerWork.Kind;
+import io.mirach.server.store.format.SlotState;
 import io.mirach.server.store.format.SnapshotRecord;
+import io.mirach.server.store.format.VolumeRecord;
 import java.util.List;
 import java.util.Optional;
 
@@ -175,8 +178,24 @@ final class LayerChanges {
             LayerRecord free = layer.withParent(Optional.empty()).withWork(Optional.empty());
             batch.putLayer(free);
             changes.set(tables.rechained(free));
+            tables.keptBelow(layer.volume())
+                    .ifPresent(kept -> keep(layer.volume(), kept.version()));
             cutATie = true;
         }
         return ErrorCode.OK;
+    }
+
+    /** Its former parent's purge will not reach what a clone has of slots that are not served. */
+    private void keep(VolumeId clone, long version) {
+        VolumeRecord record = changes.tables().volume(clone).orElseThrow().volume();
+        VolumeRecord kept =
+                record.withSlots(
+                        record.slotBits(),
+                        SlotState.of(
+                                Math.max(version, record.slots().version()),
+                                SlotState.Phase.KEPT,
+                                0));
+        batch.putVolume(kept);
+        changes.set(changes.tables().with(kept));
     }
 }

@@ -31,6 +31,7 @@ import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.simulation.world.FakeGroup;
 import io.mirach.server.simulation.world.SimulatedProcess;
 import io.mirach.server.simulation.world.World;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -288,7 +289,10 @@ final class Operator {
                 dead.stream().filter(node -> cluster.map().replicasOn(node.name()) > 0).toList();
         // A raise waits for every node.
         boolean raises = cluster.level().inForce() < ClusterLevel.NEWEST && !dead.isEmpty();
-        if (missed.size() > 1 || raises || (cluster.serving().size() < needed && !isRepairDue())) {
+        if (missed.size() > 1
+                || raises
+                || (!missed.isEmpty() && awaitsLargerDisk())
+                || (cluster.serving().size() < needed && !isRepairDue())) {
             replace(world.oneOf(missed.isEmpty() ? dead : missed));
         }
         boolean tooFew = cluster.serving().stream().filter(this::takesReplicas).count() < needed;
@@ -321,6 +325,24 @@ final class Operator {
                 .filter(replicas -> replicas.size() <= cluster.serving().size())
                 .flatMap(List::stream)
                 .anyMatch(replica -> !cluster.soundDisks().contains(replica.dataDir()));
+    }
+
+    /**
+     * For an hour, a copy that did not fit asks for the space that its target could not use. The
+     * smallest disks lack that.
+     */
+    private boolean awaitsLargerDisk() {
+        List<String> details = new ArrayList<>();
+        if (cluster.hasGivenUpACopy) {
+            cluster.order(
+                    "status",
+                    api ->
+                            api.status()
+                                    .status()
+                                    .reasons()
+                                    .forEach(reason -> details.add(reason.detail())));
+        }
+        return details.stream().anyMatch(detail -> detail.contains("would stay below"));
     }
 
     private boolean lacksQuorum(UUID raftGroup) {

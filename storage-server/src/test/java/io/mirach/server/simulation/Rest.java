@@ -83,44 +83,44 @@ final class Rest {
                 || !state.moves().retirement().groups().isEmpty();
     }
 
-    /**
-     * Whether no group has anything of a volume but its slots. After a recovery that takes minutes.
-     */
-    static boolean hasNoLeftovers(SimulatedCluster cluster) {
-        ClusterImage map = cluster.map();
-        return map.placementGroups().values().stream()
-                .allMatch(
-                        group ->
-                                cluster.raft.group(group.raftGroupId()).stream()
-                                        .flatMap(log -> log.machines().values().stream())
-                                        .map(ChunkStateMachine.class::cast)
-                                        .allMatch(
-                                                machine ->
-                                                        map.volumes().values().stream()
-                                                                .allMatch(
-                                                                        volume ->
-                                                                                hasOnly(
-                                                                                        machine,
-                                                                                        volume,
-                                                                                        SlotBits.in(
-                                                                                                volume,
-                                                                                                group
-                                                                                                        .id())))));
-    }
-
-    private static boolean hasOnly(ChunkStateMachine machine, Volume volume, long slotBits) {
-        return machine.tables()
-                .volume(volume.id())
-                .map(VolumeState::volume)
-                .map(
-                        held ->
-                                held.slotBits() == slotBits
-                                        && held.slots().phase()
-                                                == (slotBits == 0
-                                                        ? SlotState.Phase.GONE
-                                                        : SlotState.Phase.SETTLED)
-                                        && held.servesAll(SimulatedChunks.heldSlots(machine, held)))
-                .orElse(true);
+    /** What groups have of volumes beyond their slots. After a recovery that stays for minutes. */
+    static List<String> leftovers(SimulatedCluster cluster) {
+        List<String> found = new ArrayList<>();
+        for (PlacementGroup group : cluster.map().placementGroups().values()) {
+            for (ReplicatedStateMachine<?> machine :
+                    cluster.raft
+                            .group(group.raftGroupId())
+                            .map(log -> log.machines().values())
+                            .orElse(List.of())) {
+                ChunkStateMachine chunks = (ChunkStateMachine) machine;
+                for (Volume volume : cluster.map().volumes().values()) {
+                    long slotBits = SlotBits.in(volume, group.id());
+                    chunks.tables()
+                            .volume(volume.id())
+                            .map(VolumeState::volume)
+                            .filter(
+                                    held ->
+                                            held.slotBits() != slotBits
+                                                    || held.slots().phase()
+                                                            != (slotBits == 0
+                                                                    ? SlotState.Phase.GONE
+                                                                    : SlotState.Phase.SETTLED)
+                                                    || !held.servesAll(
+                                                            SimulatedChunks.heldSlots(
+                                                                    chunks, held)))
+                            .ifPresent(
+                                    held ->
+                                            found.add(
+                                                    group.id()
+                                                            + " has blocks in the slots "
+                                                            + SimulatedChunks.heldSlots(
+                                                                    chunks, held)
+                                                            + " of "
+                                                            + held));
+                }
+            }
+        }
+        return found;
     }
 
     private void require(boolean holds, String otherwise, Object subject) {

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The course of one seed: storms of faults under load, each followed by a calm in which the cluster
@@ -95,7 +96,7 @@ final class Scenario {
         }
         awaitRest(cluster.network::isCalm);
         if (world.chance(0.3)) {
-            awaitRest(() -> Rest.hasNoLeftovers(cluster));
+            awaitRest(() -> true, () -> Rest.leftovers(cluster));
         }
         if (isOld) {
             storming = true;
@@ -191,12 +192,17 @@ final class Scenario {
     }
 
     private void awaitRest(BooleanSupplier also) {
+        awaitRest(also, List::of);
+    }
+
+    private void awaitRest(BooleanSupplier also, Supplier<List<String>> missing) {
         long deadline = world.now() + CALM_NANOS;
         while (true) {
             world.pause(world.random().nextLong(World.SECOND, 2 * World.SECOND));
             operator.mend();
             boolean done = also.getAsBoolean();
             List<String> unfinished = Rest.unfinished(cluster);
+            unfinished.addAll(missing.get());
             driver.map(Driver::leftovers)
                     .orElse(List.of())
                     .forEach(name -> unfinished.add("the driver has left " + name));

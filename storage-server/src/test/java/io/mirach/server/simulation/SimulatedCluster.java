@@ -57,6 +57,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
     final List<SimulatedNode> nodes = new ArrayList<>();
     final Disks disks;
     final Mailbox mailbox;
+    boolean hasGivenUpACopy;
     private final Tally tally;
     private int names;
     private final Map<String, CompletableFuture<Void>> awaited = new HashMap<>();
@@ -102,6 +103,8 @@ final class SimulatedCluster implements FakeRaft.Observer {
                 world.trace("applies " + shown + ": " + reply.code());
                 if (reply.code() == ErrorCode.OK) {
                     Commands.namesIn(json).forEach(tally.commands::add);
+                    hasGivenUpACopy |=
+                            json.contains("\"end-move\"") && json.contains("\"done\":false");
                 }
             } else {
                 String name = SimulatedChunks.nameOf(command);
