@@ -268,6 +268,16 @@ final class Operator {
         cluster.map().placementGroups().values().forEach(this::recover);
         cluster.map().volumes().values().forEach(this::freeForDriver);
         cluster.disks.scrubIfDamaged();
+        if (awaitsLargerDisk()) {
+            cluster.hasGivenUpACopy = false;
+            cluster.serving().stream()
+                    .filter(SimulatedNode::leads)
+                    .forEach(
+                            leader -> {
+                                leader.crash();
+                                leader.start();
+                            });
+        }
         if (Layout.of(cluster.map()).levelling() != Layout.Levelling.ON
                 && Rest.awaitsMoves(cluster.model.state())) {
             cluster.order(
@@ -289,10 +299,7 @@ final class Operator {
                 dead.stream().filter(node -> cluster.map().replicasOn(node.name()) > 0).toList();
         // A raise waits for every node.
         boolean raises = cluster.level().inForce() < ClusterLevel.NEWEST && !dead.isEmpty();
-        if (missed.size() > 1
-                || raises
-                || (!missed.isEmpty() && awaitsLargerDisk())
-                || (cluster.serving().size() < needed && !isRepairDue())) {
+        if (missed.size() > 1 || raises || (cluster.serving().size() < needed && !isRepairDue())) {
             replace(world.oneOf(missed.isEmpty() ? dead : missed));
         }
         boolean tooFew = cluster.serving().stream().filter(this::takesReplicas).count() < needed;
@@ -328,8 +335,8 @@ final class Operator {
     }
 
     /**
-     * For an hour, a copy that did not fit asks for the space that its target could not use. The
-     * smallest disks lack that.
+     * After a copy did not fit, the meta leader asks for the space that its target could not use.
+     * The smallest disks lack that. A restart stands in for the hour until it forgets.
      */
     private boolean awaitsLargerDisk() {
         List<String> details = new ArrayList<>();
