@@ -28,13 +28,6 @@ import picocli.CommandLine.Spec;
 public abstract class ReadCommand<T> implements Callable<Integer> {
     private static final String CLEAR_SCREEN = "\033[H\033[2J";
 
-    /** How a read shows its answer. */
-    enum Output {
-        TABLE,
-        JSON,
-        YAML
-    }
-
     @Spec protected CommandSpec spec;
 
     @Mixin protected ApiOptions api;
@@ -158,12 +151,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
 
     /** Shows any answer in the format that was asked for. */
     protected final void show(Object answer, Runnable asTable, PrintWriter out) {
-        switch (output) {
-            case TABLE -> asTable.run();
-            case JSON -> json(answer).lines().forEach(out::println);
-            case YAML -> out.print(yaml(answer));
-        }
-        out.flush();
+        output.show(answer, asTable, out);
     }
 
     static String json(Object answer) {

@@ -54,6 +54,7 @@ class CommandNamesTest {
         "volume attach, volume attach",
         "volume unmap, volume unmap",
         "node rm, node remove",
+        "pool rm, pool remove",
         "standby failover, standby promote",
         "levelling status, rebalance show",
         "can-lose, ok-to-stop",
@@ -98,7 +99,7 @@ class CommandNamesTest {
     @ParameterizedTest
     @CsvSource({
         "frobnicate, mirach",
-        "pool delete fast, mirach pool",
+        "pool shrink fast, mirach pool",
         "node resume n, mirach node",
         "volume rm a --no-wait, mirach volume rm",
         "volume show a b, mirach volume show",

@@ -2,6 +2,7 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.CreatePoolRequest;
 import io.mirach.admin.pool.PoolCalls;
 import io.mirach.admin.pool.PoolClient;
@@ -29,7 +30,12 @@ import picocli.CommandLine.Parameters;
         name = "pool",
         description = "Manage pools: device class, replicas and failure domain.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {PoolCommands.Ls.class, PoolCommands.Create.class, PoolCommands.Change.class})
+        subcommands = {
+            PoolCommands.Ls.class,
+            PoolCommands.Create.class,
+            PoolCommands.Change.class,
+            PoolCommands.Remove.class
+        })
 public final class PoolCommands {
     /** The options of both changes. */
     static final class Settings {
@@ -132,7 +138,7 @@ public final class PoolCommands {
             name = "create",
             description = {
                 "Create a pool, and wait for its first placement groups.",
-                "A pool cannot be removed. See docs/pools.md."
+                "See docs/pools.md."
             },
             footer = {
                 "",
@@ -213,6 +219,34 @@ public final class PoolCommands {
         @Override
         protected void change(AdminClient client, PrintWriter out) {
             table(List.of(new PoolClient(client).set(name, settings.parsed()))).print(out, "");
+        }
+    }
+
+    @Command(
+            name = "remove",
+            description = {
+                "Remove an empty pool.",
+                "Move or delete its volumes first, including those in the trash. The pool 'default' cannot be removed."
+            },
+            footer = {"", "Examples:", "  mirach pool remove slow"})
+    static final class Remove extends ChangeCommand {
+        @Parameters(paramLabel = "NAME", description = "The pool's name.")
+        String name;
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(PoolCalls.remove(name));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            return "remove pool " + name + " and its placement groups";
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            new MoveClient(client).removePool(name);
+            out.println("pool " + name + " is removed; its placement groups follow within minutes");
         }
     }
 

@@ -51,6 +51,7 @@ import picocli.CommandLine.Parameters;
             VolumeDuCommand.class,
             VolumeSetCommand.class,
             VolumeResizeCommand.class,
+            VolumeMoveCommand.class,
             VolumeRenameCommand.class,
             VolumeCommands.Rm.class
         })

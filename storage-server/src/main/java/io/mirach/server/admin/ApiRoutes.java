@@ -43,6 +43,7 @@ final class ApiRoutes {
         ClusterRoutes.add(routes);
         DiskRoutes.add(routes.about("Disks"));
         PoolRoutes.add(routes.about("Pools"));
+        MoveRoutes.add(routes.about("Pools"));
         WatchRoutes.add(routes.about("Watching"));
         AlertRoutes.add(routes.about("Alerts"));
         AccessRoutes.add(routes.about("Access"));

@@ -15,6 +15,10 @@ public final class PoolCalls {
         return AdminCall.post(PoolClient.path(name), settings);
     }
 
+    public static AdminCall remove(String name) {
+        return AdminCall.delete(PoolClient.path(name));
+    }
+
     public static AdminCall setLevelling(Layout.Levelling state) {
         return AdminCall.post(PoolClient.LEVELLING, new LevellingRequest(state));
     }

@@ -1,12 +1,10 @@
 package io.mirach.server.admin.pool;
 
-import static java.util.Objects.requireNonNull;
-
 import io.mirach.admin.move.MoveVolumeRequest;
+import io.mirach.admin.move.SlotMovesView;
 import io.mirach.admin.move.VolumeMoveView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
-import io.mirach.model.Layout;
 import io.mirach.model.Origin;
 import io.mirach.model.Pool;
 import io.mirach.model.Slot;
@@ -15,13 +13,12 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.leader.DryRun;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.metadata.MetaState;
-import io.mirach.server.metadata.MoveChanges;
 import io.mirach.server.metadata.MoveCommand;
-import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.metadata.move.PoolChange;
 import io.mirach.server.metadata.move.SlotMove;
 import io.mirach.server.metadata.move.SlotMoves;
@@ -47,20 +44,39 @@ public record MoveAdmin(
     /** Returns at once: the copying goes on by itself. */
     public VolumeMoveView move(NamedVolume named, MoveVolumeRequest request)
             throws InterruptedException {
+        MoveCommand.ChangePool order = checked(named, request);
+        leader.change(order);
+        return view(leader.state(), order.volume());
+    }
+
+    /** Answers or fails as {@link #move} would. */
+    public VolumeMoveView preview(NamedVolume named, MoveVolumeRequest request)
+            throws InterruptedException {
+        MoveCommand.ChangePool order = checked(named, request);
+        DryRun run = new DryRun();
+        MetaLeader dry = leader.in(run);
+        run.check(() -> dry.change(order));
+        return view(dry.state(), order.volume());
+    }
+
+    /** Checks what the metadata group cannot know: stored bytes, free space and memory. */
+    private MoveCommand.ChangePool checked(NamedVolume named, MoveVolumeRequest request)
+            throws InterruptedException {
         leader.requireLevel(ClusterLevel.MOVES, "moving a volume");
         Volume volume = named.in(leader.readyImage());
         PoolSpace space = pools.space();
         ClusterImage image = space.image();
         Pool to = pools.require(image, request.pool());
-        long own = stored(image, SlotMoves.family(image, volume.id()));
-        long inherited = Math.min(volume.sizeBytes(), stored(image, ancestors(image, volume)));
-        // Else the order repeats or cancels a move, or is refused for another reason.
-        if (!image.poolOf(volume).equals(to.name())
-                && leader.state().moves().poolChangeOf(image, volume).isEmpty()
-                && (volume.origin().isEmpty() || request.flatten())) {
+        List<Volume> family = SlotMoves.family(image, volume.id());
+        long bytes = 0;
+        Optional<PoolChange> running = leader.state().moves().poolChangeOf(image, volume);
+        if (running.isPresent()) {
+            bytes = allBytes(running.get());
+        } else if (!image.poolOf(volume).equals(to.name()) && mayMove(family, request)) {
             Pool from = pools.require(image, image.poolOf(volume));
+            long inherited = Math.min(volume.sizeBytes(), stored(image, ancestors(image, volume)));
             requireSpace(space, from, inherited, "flattening volume " + volume.name());
-            long bytes = own + inherited;
+            bytes = stored(image, family) + inherited;
             // Pools of one class share their disks, and each slot frees its old space.
             long freed =
                     from.deviceClass().equals(to.deviceClass())
@@ -73,15 +89,36 @@ public record MoveAdmin(
                     "volume " + volume.name());
             requireMemory(image, to);
         }
-        leader.change(
-                new MoveCommand.ChangePool(
-                        volume.id(),
-                        to.name(),
-                        request.flatten(),
-                        request.withClones(),
-                        own + inherited,
-                        clock.millis()));
-        return view(leader.state(), volume);
+        return new MoveCommand.ChangePool(
+                volume.id(),
+                to.name(),
+                request.flatten(),
+                request.withClones(),
+                bytes,
+                clock.millis());
+    }
+
+    /**
+     * If not, the command's own refusal says more than one about space, and tells nothing of other
+     * projects.
+     */
+    private boolean mayMove(List<Volume> family, MoveVolumeRequest request) {
+        return (request.flatten() || family.get(0).origin().map(Origin::flattens).orElse(true))
+                && (request.withClones()
+                        || family.stream()
+                                .skip(1)
+                                .allMatch(clone -> clone.state() == Volume.State.DELETING))
+                && family.stream()
+                        .allMatch(
+                                each ->
+                                        leader.caller()
+                                                .tenant()
+                                                .map(each.project()::equals)
+                                                .orElse(true));
+    }
+
+    private static long allBytes(PoolChange change) {
+        return change.bytes() / Math.max(1, change.slots()) * Slot.COUNT;
     }
 
     private static List<Volume> ancestors(ClusterImage image, Volume volume) {
@@ -132,15 +169,20 @@ public record MoveAdmin(
                             ErrorCode.NO_SPACE,
                             what
                                     + " needs "
-                                    + bytes
-                                    + " bytes in pool "
+                                    + mebibytes(bytes + (1 << 20) - 1)
+                                    + " in pool "
                                     + pool.name()
                                     + ", which has "
                                     + (leader.caller().may(Permission.SEE_CAPACITY)
-                                            ? free + " free"
-                                            : "less free"))
+                                            ? mebibytes(free)
+                                            : "less")
+                                    + " free")
                     .withRemedy("free space there, or add disks; see 'mirach pool ls'");
         }
+    }
+
+    private static String mebibytes(long bytes) {
+        return (bytes >> 20) + " MiB";
     }
 
     private void requireMemory(ClusterImage image, Pool pool) {
@@ -173,13 +215,8 @@ public record MoveAdmin(
         String back = change.returns() ? change.to() : change.from();
         leader.change(
                 new MoveCommand.ChangePool(
-                        volume.id(),
-                        back,
-                        false,
-                        true,
-                        change.bytes() / Math.max(1, change.slots()) * Slot.COUNT,
-                        clock.millis()));
-        return view(leader.state(), volume);
+                        volume.id(), back, false, true, allBytes(change), clock.millis()));
+        return view(leader.state(), volume.id());
     }
 
     /** Deletes the old copy that a move has kept because the two differed. */
@@ -197,109 +234,42 @@ public record MoveAdmin(
                                                 "no move has kept a copy of volume "
                                                         + volume.name()));
         leader.change(MoveCommand.AdvanceMove.of(move, SlotMove.Phase.ENDING));
-        return view(leader.state(), volume);
+        return view(leader.state(), volume.id());
     }
 
     public VolumeMoveView one(NamedVolume named) {
         Volume volume = named.in(leader.readyImage());
-        return view(leader.state(), volume);
+        return view(leader.state(), volume.id());
     }
 
-    /** Those that the caller may see, the oldest order first. */
+    /** Those that the caller may see, by name. */
     public List<VolumeMoveView> all() {
         ClusterImage seen = leader.readyImage();
         MetaState state = leader.state();
-        return state.moves().poolChanges().values().stream()
-                .sorted(Comparator.comparingLong(PoolChange::orderedAtMs))
-                .flatMap(change -> seen.volumes().find(change.volume()).stream())
-                .map(volume -> view(state, volume))
+        return state.moves().poolChanges().keySet().stream()
+                .flatMap(id -> seen.volumes().find(id).stream())
+                .filter(Volume::exists)
+                .sorted(Comparator.comparing(Volume::name))
+                .map(volume -> view(state, volume.id()))
                 .toList();
     }
 
-    private VolumeMoveView view(MetaState state, Volume known) {
-        ClusterImage image = state.image().orElseThrow();
+    public SlotMovesView slots() {
+        leader.awaitReady();
+        return new MoveReport(leader.state(), notes).slots();
+    }
+
+    private VolumeMoveView view(MetaState state, VolumeId id) {
         Volume volume =
-                image.volumes()
-                        .find(known.id())
+                state.image()
+                        .orElseThrow()
+                        .volumes()
+                        .find(id)
                         .orElseThrow(
                                 () ->
                                         new MirachException(
                                                 ErrorCode.NO_SUCH_VOLUME,
-                                                "volume " + known.name() + " was deleted"));
-        PoolChange change = state.moves().poolChangeOf(image, volume).orElse(null);
-        if (change == null) {
-            String pool = image.poolOf(volume);
-            return new VolumeMoveView(
-                    volume.id().value(),
-                    volume.name(),
-                    pool,
-                    pool,
-                    VolumeMoveView.State.DONE,
-                    1,
-                    0,
-                    0,
-                    0,
-                    0,
-                    Optional.of(0L),
-                    Optional.empty());
-        }
-        int moved = Math.max(0, change.slots() - Long.bitCount(change.bitsLeft(image)));
-        Optional<SlotMove> running =
-                Optional.ofNullable(state.moves().underWay().get(change.volume()));
-        double slots =
-                moved
-                        + running.filter(move -> move.phase().canBeCancelled())
-                                .map(
-                                        move ->
-                                                (double) Long.bitCount(move.slotBits())
-                                                        * notes.copiedBytes(move)
-                                                        / Math.max(1, move.bytes()))
-                                .orElse(0.0);
-        double done = Math.min(1, slots / Math.max(1, change.slots()));
-        Optional<String> waitsFor = waitsFor(state, change, running);
-        return new VolumeMoveView(
-                volume.id().value(),
-                volume.name(),
-                change.from(),
-                change.to(),
-                change.returns() ? VolumeMoveView.State.RETURNING : VolumeMoveView.State.MOVING,
-                SlotMoves.family(image, change.volume()).size(),
-                change.slots(),
-                moved,
-                change.bytes(),
-                (long) (done * change.bytes()),
-                done > 0 && waitsFor.isEmpty()
-                        ? Optional.of(
-                                (long)
-                                        Math.ceil(
-                                                Math.max(0, clock.millis() - change.orderedAtMs())
-                                                        / 1000.0
-                                                        * (1 - done)
-                                                        / done))
-                        : Optional.empty(),
-                waitsFor);
-    }
-
-    private Optional<String> waitsFor(
-            MetaState state, PoolChange change, Optional<SlotMove> running) {
-        if (running.isPresent()) {
-            return running.filter(move -> move.phase() == SlotMove.Phase.DIFFERS)
-                    .map(move -> "a copy differed from its original; see 'mirach status'");
-        }
-        ClusterImage image = state.image().orElseThrow();
-        if (Layout.of(image).levelling() != Layout.Levelling.ON) {
-            return Optional.of("rebalancing is paused");
-        }
-        return notes.setback(change.volume())
-                .or(
-                        () ->
-                                MoveChanges.obstacle(
-                                        state,
-                                        RecoveryHold.of(state),
-                                        requireNonNull(image.volumes().get(change.volume()))))
-                .or(
-                        () ->
-                                Optional.of(
-                                        "its turn: it needs healthy placement groups, and disks with space that no other move uses"));
+                                                "the volume was deleted"));
+        return new MoveReport(state, notes).of(volume, leader.caller().tenant(), clock.millis());
     }
 }
