@@ -69,6 +69,11 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
         return ExitCode.OK;
     }
 
+    /** A table may show more than the answer that JSON and YAML give. */
+    protected final boolean showsTable() {
+        return output == Output.TABLE;
+    }
+
     protected final long nowMs() {
         return MirachCommand.contextOf(spec).clock().currentTimeMs();
     }

@@ -1,7 +1,10 @@
 package io.mirach.cli.cluster;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.move.MoveClient;
+import io.mirach.admin.move.SlotMovesView;
 import io.mirach.admin.pool.LevellingView;
 import io.mirach.admin.pool.PoolCalls;
 import io.mirach.admin.pool.PoolClient;
@@ -12,6 +15,7 @@ import io.mirach.cli.Wording;
 import io.mirach.model.Layout;
 import io.mirach.model.Printable;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -23,7 +27,7 @@ import picocli.CommandLine.Option;
         aliases = "levelling",
         description = {
             "Show, pause and resume rebalancing.",
-            "Rebalancing moves replicas so that all disks fill evenly."
+            "Rebalancing moves replicas between disks, and parts of volumes between placement groups, so that all disks fill evenly."
         },
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
@@ -35,23 +39,28 @@ public final class LevellingCommands {
     @Command(
             name = "show",
             aliases = "status",
-            description = "Show the replica moves and the estimated time left.",
+            description = "Show what moves, and the estimated time left.",
             footer = {"", "Examples:", "  mirach rebalance show --watch"})
-    static final class Show extends ReadCommand<LevellingView> {
+    static final class Show extends ReadCommand<Show.Shown> {
+        record Shown(@JsonUnwrapped LevellingView replicas, SlotMovesView slotMoves) {}
+
         @Override
         protected AdminCall request() {
             return AdminCall.get(PoolClient.LEVELLING);
         }
 
         @Override
-        protected LevellingView fetch(AdminClient client) {
-            return new PoolClient(client).levelling();
+        protected Shown fetch(AdminClient client) {
+            return new Shown(
+                    new PoolClient(client).levelling(), new MoveClient(client).slotsIfKnown());
         }
 
         @Override
-        protected void print(LevellingView view, PrintWriter out) {
-            out.println(line(view));
-            view.moving().forEach(move -> out.println("  " + wording(move)));
+        protected void print(Shown shown, PrintWriter out) {
+            out.println(line(shown.replicas()));
+            shown.replicas().moving().forEach(move -> out.println("  " + wording(move)));
+            summary(shown.slotMoves()).ifPresent(text -> out.println("slots: " + text));
+            shown.slotMoves().moving().forEach(move -> out.println("  " + wording(move)));
         }
     }
 
@@ -77,7 +86,8 @@ public final class LevellingCommands {
 
     @Command(
             name = "pause",
-            description = "Pause rebalancing. Repairs and drains continue.",
+            description =
+                    "Pause rebalancing, and moves of volumes between pools. Repairs and drains continue.",
             footer = {"", "Examples:", "  mirach rebalance pause --now"})
     static final class Pause extends Switch {
         @Option(names = "--now", description = "Also cancel the moves that are in progress.")
@@ -121,6 +131,49 @@ public final class LevellingCommands {
                         + view.secondsLeft()
                                 .map(seconds -> ", done in about " + Wording.age(1000 * seconds))
                                 .orElse(""));
+    }
+
+    /** Empty if nothing is to move between placement groups. */
+    static Optional<String> summary(SlotMovesView view) {
+        List<String> parts = new ArrayList<>();
+        if (view.poolChanges() > 0) {
+            parts.add(Plural.of(view.poolChanges(), "volume") + " moving to another pool");
+        }
+        if (!view.retiringGroups().isEmpty()) {
+            parts.add(Plural.of(view.retiringGroups().size(), "placement group") + " retiring");
+        }
+        if (!view.moving().isEmpty()) {
+            parts.add(Plural.of(view.moving().size(), "move") + " in progress");
+        }
+        return Optional.of(String.join("; ", parts)).filter(text -> !text.isEmpty());
+    }
+
+    static String wording(SlotMovesView.Slots move) {
+        String reason =
+                switch (move.reason()) {
+                    case POOL_CHANGE -> "pool change";
+                    case REBALANCE -> "rebalancing";
+                    case RETIREMENT -> "retirement";
+                };
+        String stage =
+                switch (move.stage()) {
+                    case COPYING ->
+                            ByteSize.format(move.leftBytes())
+                                    + " of "
+                                    + ByteSize.format(move.bytes())
+                                    + " left";
+                    case SWITCHING -> "switching over";
+                    case CLEANING -> "cleaning up";
+                    case DIFFERS -> "the copies DIFFER";
+                };
+        return "%s of %s from pg%s to pg%s (%s): %s"
+                .formatted(
+                        Plural.of(move.slots(), "slot"),
+                        move.volume(),
+                        move.fromGroup(),
+                        move.toGroup(),
+                        reason,
+                        stage);
     }
 
     static String wording(LevellingView.Moving move) {

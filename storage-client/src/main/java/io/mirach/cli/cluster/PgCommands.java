@@ -4,6 +4,7 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.PgView;
 import io.mirach.admin.Routes;
+import io.mirach.admin.move.MoveClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.ReadCommand;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
@@ -43,6 +45,7 @@ public final class PgCommands {
                         + " another replica.",
                 "A group that was recovered after a permanent loss of quorum shows"
                         + " the time of the recovery; see 'mirach pg recover'.",
+                "A retiring group is emptied and then removed.",
                 "LIVE is the amount of data in each replica.",
                 "SCRUBBED is the time since a scrub last found all blocks intact and"
                         + " all replicas equal. The node setting 'scrub-every' sets the"
@@ -55,6 +58,8 @@ public final class PgCommands {
                 "  mirach pg ls -o json | jq '.[].leader'"
             })
     static final class Ls extends ReadCommand<List<PgView>> {
+        private Set<Integer> retiring = Set.of();
+
         @Override
         protected AdminCall request() {
             return AdminCall.get(Routes.PGS);
@@ -62,7 +67,11 @@ public final class PgCommands {
 
         @Override
         protected List<PgView> fetch(AdminClient client) {
-            return client.placementGroups();
+            List<PgView> groups = client.placementGroups();
+            if (showsTable()) {
+                retiring = Set.copyOf(new MoveClient(client).slotsIfKnown().retiringGroups());
+            }
+            return groups;
         }
 
         @Override
@@ -81,7 +90,9 @@ public final class PgCommands {
             for (PgView pg : pgs) {
                 table.row(
                         pg.id() == 0 ? "meta" : "pg" + pg.id(),
-                        pg.state() + recovered(pg),
+                        pg.state()
+                                + (retiring.contains(pg.id()) ? ", retiring" : "")
+                                + recovered(pg),
                         pg.leader().orElse(""),
                         pg.term(),
                         pg.appliedIndex(),

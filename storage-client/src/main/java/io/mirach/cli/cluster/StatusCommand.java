@@ -9,6 +9,8 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.UsableSpace;
+import io.mirach.admin.move.MoveClient;
+import io.mirach.admin.move.SlotMovesView;
 import io.mirach.admin.pool.LevellingView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ExitCode;
@@ -16,6 +18,7 @@ import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Printable;
 import java.io.PrintWriter;
 import java.util.List;
@@ -47,6 +50,8 @@ public final class StatusCommand extends ReadCommand<StatusView> {
     @Option(names = "--detail", description = "List every replica that has a problem.")
     boolean detail;
 
+    private SlotMovesView slots = SlotMovesView.NONE;
+
     @Override
     protected AdminCall request() {
         return AdminCall.get(Routes.STATUS);
@@ -54,7 +59,14 @@ public final class StatusCommand extends ReadCommand<StatusView> {
 
     @Override
     protected StatusView fetch(AdminClient client) {
-        return client.status();
+        StatusView status = client.status();
+        boolean hasMoves =
+                status.upgrade().filter(view -> view.level() >= ClusterLevel.MOVES).isPresent();
+        slots =
+                hasMoves && showsTable()
+                        ? new MoveClient(client).slotsIfKnown()
+                        : SlotMovesView.NONE;
+        return status;
     }
 
     @Override
@@ -159,7 +171,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                 .collect(Collectors.joining("\n               "));
     }
 
-    private static void printStorage(StatusView status, PrintWriter out) {
+    private void printStorage(StatusView status, PrintWriter out) {
         StatusView.PgCounts pgs = status.pgs();
         StatusView.VolumeCounts volumes = status.volumes();
         StatusView.Capacity capacity = status.capacity();
@@ -174,6 +186,10 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + (pgs.unserved() > 0 ? ", " + pgs.unserved() + " NOT SERVED" : ""));
         pgs.copying().ifPresent(copying -> out.println("  backfill     " + copying(copying)));
         status.levelling().ifPresent(view -> printLevelling(view, out));
+        LevellingCommands.summary(slots).ifPresent(text -> out.println("  slots        " + text));
+        slots.moving().stream()
+                .limit(MOVES_SHOWN)
+                .forEach(move -> out.println("               " + LevellingCommands.wording(move)));
         out.println(
                 "  volumes      "
                         + volumes.total()

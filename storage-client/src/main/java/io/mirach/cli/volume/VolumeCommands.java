@@ -108,8 +108,7 @@ public final class VolumeCommands {
                 names = "--pool",
                 paramLabel = "POOL",
                 converter = PoolName.class,
-                description =
-                        "The volume's pool. It cannot be changed later. Default: the pool 'default'.")
+                description = "The volume's pool. Default: the pool 'default'.")
         Optional<String> pool = Optional.empty();
 
         @Option(

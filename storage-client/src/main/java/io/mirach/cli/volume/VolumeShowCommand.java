@@ -10,6 +10,8 @@ import io.mirach.admin.HostOrderView;
 import io.mirach.admin.ReservationsView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.move.MoveClient;
+import io.mirach.admin.move.VolumeMoveView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
@@ -21,6 +23,7 @@ import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -34,8 +37,12 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
     /**
      * @param encryption empty if the volume cannot be read now, or the nodes are of an older
      *     release
+     * @param move empty unless it is known to move to another pool
      */
-    record Shown(@JsonUnwrapped VolumeView volume, Optional<EncryptionView> encryption) {}
+    record Shown(
+            @JsonUnwrapped VolumeView volume,
+            Optional<EncryptionView> encryption,
+            Optional<VolumeMoveView> move) {}
 
     @Parameters(paramLabel = "VOLUME", description = "The volume's name.")
     String name;
@@ -48,11 +55,19 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
     @Override
     protected Shown fetch(AdminClient client) {
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
+        return new Shown(
+                volume,
+                ifKnown(() -> client.encryption(name)),
+                ifKnown(() -> new MoveClient(client).status(name))
+                        .filter(move -> move.state() != VolumeMoveView.State.DONE));
+    }
+
+    private static <T> Optional<T> ifKnown(Supplier<T> question) {
         try {
-            return new Shown(volume, Optional.of(client.encryption(name)));
+            return Optional.of(question.get());
         } catch (MirachException unknown) {
             // The rest is needed most while the cluster has trouble.
-            return new Shown(volume, Optional.empty());
+            return Optional.empty();
         }
     }
 
@@ -80,6 +95,11 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
         if (!v.pool().equals(Pool.DEFAULT)) {
             out.println("pool              " + v.pool());
         }
+        shown.move()
+                .ifPresent(
+                        move ->
+                                out.println(
+                                        "move              " + VolumeMoveCommand.wording(move)));
         out.println(
                 "size              "
                         + ByteSize.format(v.sizeBytes())

@@ -2,11 +2,14 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.metadata.audit.AuditEvents;
 import io.mirach.server.metadata.audit.AuditLog;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.util.List;
 
 /**
@@ -39,8 +42,15 @@ public record CheckedOrder(Caller caller, AuditEvent event, int kept, MetaComman
         if (outcome == ErrorCode.OK && done.next().equals(state)) {
             return done;
         }
+        List<VolumeId> moved =
+                outcome == ErrorCode.OK && change instanceof MoveCommand
+                        ? CommandParts.of(change, VolumeId.class).stream()
+                                .flatMap(root -> SlotMoves.family(image, root).stream())
+                                .map(Volume::id)
+                                .toList()
+                        : List.of();
         List<AuditEvent> events =
-                AuditEvents.of(event, image, done.next().image().orElseThrow(), outcome);
+                AuditEvents.of(event, image, done.next().image().orElseThrow(), moved, outcome);
         return new MetaTransition(done.next().audited(events, kept), done.reply());
     }
 }

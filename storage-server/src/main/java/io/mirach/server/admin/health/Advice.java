@@ -115,6 +115,7 @@ public final class Advice {
             case "NEAR_FULL" ->
                     "writes get slower as live data grows: discard, delete volumes or snapshots, or add disks";
             case "WRITES_THROTTLED" -> "writes speed up by themselves as space is freed";
+            case "MOVE_DIFFERS" -> "until then the old copy takes space, and the volume does not move";
             case "JOB_FAILING" -> "the job is retried by itself";
             case "FULL" ->
                     "writes resume once there is free space: discard, delete volumes, or add"

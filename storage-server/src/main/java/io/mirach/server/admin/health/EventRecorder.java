@@ -6,10 +6,12 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.RecordEvents;
 import io.mirach.server.metadata.event.EventLog;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -124,12 +126,17 @@ public final class EventRecorder {
         }
         EventChanges.Sample sample = status.sample(term);
         long nowMs = clock.millis();
+        MetaState state = meta.state();
         List<EventLog.Change> changes =
-                new EventChanges(
-                                meta.state().events(),
-                                nowMs,
-                                uptimeMs - leadsSinceMs >= SETTLING_MS)
-                        .in(sample);
+                new ArrayList<>(
+                        new EventChanges(
+                                        state.events(),
+                                        nowMs,
+                                        uptimeMs - leadsSinceMs >= SETTLING_MS)
+                                .in(sample));
+        changes.addAll(
+                new MoveEvents(state.events(), state.image().orElseThrow(), nowMs)
+                        .in(state.moves()));
         // An election during the sample has reset the heartbeats, and all nodes seem down.
         if (!changes.isEmpty() && term == meta.begunTerm()) {
             await(

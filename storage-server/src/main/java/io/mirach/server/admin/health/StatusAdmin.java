@@ -22,6 +22,7 @@ import io.mirach.server.admin.leader.DiskReports;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.admin.pool.LevellingReport;
+import io.mirach.server.admin.pool.MoveReport;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.Upgrade;
 import io.mirach.server.cluster.observation.HeartbeatReply;
@@ -238,6 +239,7 @@ public final class StatusAdmin {
                         .withReasons(ClockHealth.of(clock.time(), clock.differing()))
                         .withReasons(new RecoveredCluster(leader, observations).reasons())
                         .withReasons(new AlertReports(leader.state()).reasons())
+                        .withReasons(new MoveReport(leader.state(), outlook.moveNotes()).reasons())
                         .with(upgrade.view())
                         .with(access);
         return backupsIfKnown()

@@ -24,12 +24,17 @@ public final class AuditEvents {
      * At least one for each project whose volumes it changed.
      *
      * @param order without target and outcome
+     * @param moved volumes whose move it changed, which the map does not show
      */
     public static List<AuditEvent> of(
-            AuditEvent order, ClusterImage from, ClusterImage to, ErrorCode outcome) {
+            AuditEvent order,
+            ClusterImage from,
+            ClusterImage to,
+            List<VolumeId> moved,
+            ErrorCode outcome) {
         Set<String> all = new LinkedHashSet<>();
         Map<String, Set<String>> byProject = new LinkedHashMap<>();
-        to.volumesChangedSince(from).stream()
+        Stream.concat(to.volumesChangedSince(from).stream(), moved.stream())
                 .sorted(Comparator.comparingLong(VolumeId::value))
                 .flatMap(
                         id ->
