@@ -100,8 +100,8 @@ record RunningNode(Service service, NodeConfig config) {
 
     /**
      * A cluster counts as formed once its first map is logged. Its placement groups are created
-     * afterwards. Until then a new volume is refused with NOT_READY, or stays for life in the few
-     * groups that exist.
+     * afterwards. Until then a new volume is refused with NOT_READY, or begins in the few groups
+     * that exist.
      */
     private FoundingView ready(FoundingView view) throws IOException, InterruptedException {
         if (view.missingNodes() == 0) {

@@ -70,7 +70,7 @@ final class Agent {
             return waiting.get();
         }
         List<PgView> groups = admin.placementGroups();
-        // A volume stays in the groups that exist when it is created.
+        // A volume begins in the groups that exist when it is created.
         boolean created =
                 groups.stream().anyMatch(group -> group.id() > 0)
                         && groups.stream()

@@ -24,7 +24,7 @@ import java.util.Optional;
  * @param options its plain settings
  * @param labels its project and tags; may be left out
  * @param limits on its requests and bytes per second, from level 4 on
- * @param pool where it lies for life, from level 4 on; else in the pool "default"
+ * @param pool where it lies, from level 4 on; else in the pool "default"
  */
 @JsonPropertyOrder({"name", "sizeBytes", "extentBytes", "options"})
 @JsonDeserialize(using = OptionsReader.class)

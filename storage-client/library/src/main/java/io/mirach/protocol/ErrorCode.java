@@ -11,7 +11,7 @@ public enum ErrorCode {
     NOT_LEADER(1, Handling.REROUTE),
     NOT_READY(2, Handling.RETRY),
     BACK_PRESSURED(3, Handling.RETRY),
-    /** The slot is not (or no longer, or not yet) served by this placement group. */
+    /** The slot is not served by this placement group: it has moved, or is switching over. */
     WRONG_PG(4, Handling.REROUTE),
     /** The request was made with an older cluster map than it needs. */
     STALE_MAP(5, Handling.REROUTE),

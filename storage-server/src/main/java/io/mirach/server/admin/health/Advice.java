@@ -77,7 +77,12 @@ public final class Advice {
         status.upgrade().filter(view -> !view.upToDate()).ifPresent(view -> judge(view, items));
         judgeSpareNodes(items);
         if (sight.disks().atLevel4()) {
-            items.addAll(new GrowthAdvice(image, sight).items(status.levelling()));
+            items.addAll(
+                    new GrowthAdvice(
+                                    image,
+                                    sight,
+                                    status.upgrade().map(UpgradeView::level).orElse(0))
+                            .items(status.levelling()));
         }
         return items;
     }
@@ -115,7 +120,8 @@ public final class Advice {
             case "NEAR_FULL" ->
                     "writes get slower as live data grows: discard, delete volumes or snapshots, or add disks";
             case "WRITES_THROTTLED" -> "writes speed up by themselves as space is freed";
-            case "MOVE_DIFFERS" -> "until then the old copy takes space, and the volume does not move";
+            case "MOVE_DIFFERS" ->
+                    "until then the old copy takes space, and the volume does not move";
             case "JOB_FAILING" -> "the job is retried by itself";
             case "FULL" ->
                     "writes resume once there is free space: discard, delete volumes, or add"

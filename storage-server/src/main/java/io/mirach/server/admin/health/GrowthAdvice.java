@@ -4,10 +4,12 @@ import io.mirach.admin.AdviceView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.pool.LevellingView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
+import io.mirach.model.Slot;
 import io.mirach.model.Volume;
 import io.mirach.server.admin.pool.PoolSpace;
 import io.mirach.server.placement.ClusterSight;
@@ -18,20 +20,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongBinaryOperator;
 
 /** Warns of groups that outgrow their disks, and tells of disks that stay idle. For one use. */
 final class GrowthAdvice {
-    private static final String OUTGROWN =
-            "a replica lies on one disk, and volumes never leave their groups: add larger disks, or copy volumes to new ones";
+    private static final String ONE_DISK = "each replica must fit on one disk";
     private static final double LARGE_PART = 0.25;
     // More than a replica's usual share of a full disk.
     private static final double GROWING_PART = 0.125;
 
     private final ClusterImage image;
     private final PoolSpace space;
+    private final boolean slotsMove;
     private final List<AdviceView.Item> items = new ArrayList<>();
 
-    GrowthAdvice(ClusterImage image, ClusterSight sight) {
+    /**
+     * @param level that is in force
+     */
+    GrowthAdvice(ClusterImage image, ClusterSight sight, int level) {
+        this.slotsMove = level >= ClusterLevel.MOVES;
         this.image = image;
         this.space = PoolSpace.of(image, sight);
     }
@@ -82,14 +89,40 @@ final class GrowthAdvice {
     private void judgeSize(Pool pool, List<PlacementGroup> groups, long usualDiskBytes) {
         List<PlacementGroup> large = above(groups, LARGE_PART * usualDiskBytes);
         if (!large.isEmpty()) {
-            add(
-                    Health.WARN,
+            outgrown(
+                    pool,
                     "in pool "
                             + pool.name()
                             + ", more than a quarter of a usual disk is taken by "
-                            + names(large),
-                    "mirach pg ls",
-                    OUTGROWN);
+                            + names(large));
+        }
+    }
+
+    private void outgrown(Pool pool, String finding) {
+        if (!slotsMove) {
+            add(
+                    Health.WARN,
+                    finding,
+                    "mirach cluster upgrade",
+                    ONE_DISK
+                            + "; from level "
+                            + ClusterLevel.MOVES
+                            + ", volumes spread into new placement groups");
+        } else if (pool.fixedGroups().isPresent()) {
+            add(
+                    Health.WARN,
+                    finding,
+                    "mirach pool set " + pool.name() + " --placement-groups auto",
+                    ONE_DISK + "; volumes then spread into new placement groups");
+        } else {
+            add(
+                    Health.WARN,
+                    finding,
+                    "mirach rebalance show",
+                    ONE_DISK
+                            + ". Volumes spread automatically, but each with its clones over at most "
+                            + Slot.COUNT
+                            + " placement groups: if this lasts, add larger disks, or flatten clones");
         }
     }
 
@@ -98,6 +131,9 @@ final class GrowthAdvice {
         if (growing.isEmpty()) {
             return; // What follows looks at every volume.
         }
+        // Where slots find new groups, a group must hold only its largest one.
+        LongBinaryOperator together =
+                slotsMove && pool.fixedGroups().isEmpty() ? Math::max : Long::sum;
         long[] provisioned =
                 new long
                         [1
@@ -107,7 +143,12 @@ final class GrowthAdvice {
                                         .orElse(0)];
         for (Volume volume : image.volumes().values()) {
             long slotBytes = volume.sizeBytes() / volume.slots().size();
-            volume.slots().forEach(group -> provisioned[group.value()] += slotBytes);
+            volume.slots()
+                    .forEach(
+                            group ->
+                                    provisioned[group.value()] =
+                                            together.applyAsLong(
+                                                    provisioned[group.value()], slotBytes));
         }
         List<PlacementGroup> endangered =
                 growing.stream()
@@ -117,14 +158,12 @@ final class GrowthAdvice {
                                                 > FreeSpace.maxLiveBytes(largestDiskBytes))
                         .toList();
         if (!endangered.isEmpty()) {
-            add(
-                    Health.WARN,
+            outgrown(
+                    pool,
                     "if the volumes of pool "
                             + pool.name()
                             + " fill up, no disk is large enough for "
-                            + names(endangered),
-                    "mirach pg ls",
-                    OUTGROWN);
+                            + names(endangered));
         }
     }
 
@@ -140,7 +179,7 @@ final class GrowthAdvice {
                             + disks
                             + " disks",
                     "mirach pool set " + pool.name() + " --placement-groups auto",
-                    "new volumes then spread over all disks");
+                    (slotsMove ? "" : "new ") + "volumes then spread over all disks");
         }
     }
 

@@ -72,7 +72,7 @@ final class HealthReport {
         List<PgView> groups = all.stream().filter(pg -> pg.id() != 0).toList();
         judgeNodes(nodes);
         NodeObservations seen = reports.observations();
-        new LostWrites(image, seen).judge(reasons);
+        new LostWrites(image, seen).judge(reasons, reports.moves());
         new LostBlocks(image, seen).judge(reasons);
         new GroupHealth(reasons, seen).judge(all, nodes);
         new ReachHealth(seen, reasons).judge(nodes, gateways, groups);

@@ -4,16 +4,19 @@ import io.mirach.admin.StatusView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
+import io.mirach.model.Volume;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -60,7 +63,22 @@ public final class LostWrites {
         return witnesses.stream().map(Witness::pg).collect(Collectors.toSet());
     }
 
-    void judge(HealthReasons reasons) {
+    /**
+     * Whether a volume may lack what a group has lost: also through a move, be it interrupted by
+     * now.
+     */
+    public static Predicate<Volume> affectedBy(
+            PlacementGroupId group, ClusterImage image, SlotMoves moves) {
+        return volume ->
+                volume.slots().contains(group)
+                        || moves.moveOf(image, volume)
+                                .filter(move -> move.groups().contains(group))
+                                .isPresent()
+                        || Stream.ofNullable(moves.interrupted().get(volume.id()))
+                                .anyMatch(move -> move.groups().contains(group));
+    }
+
+    void judge(HealthReasons reasons, SlotMoves moves) {
         for (Witness witness : witnesses) {
             boolean meta = witness.pg == 0;
             reasons.add(
@@ -79,14 +97,16 @@ public final class LostWrites {
                             + "; then: mirach pg recover pg"
                             + witness.pg
                             + " --discard-old",
-                    meta ? List.of() : volumes(new PlacementGroupId(witness.pg)));
+                    meta
+                            ? List.of()
+                            : volumes(affectedBy(new PlacementGroupId(witness.pg), image, moves)));
         }
     }
 
-    private List<String> volumes(PlacementGroupId group) {
+    private List<String> volumes(Predicate<Volume> affected) {
         List<String> all =
                 image.volumes().values().stream()
-                        .filter(volume -> volume.exists() && volume.slots().contains(group))
+                        .filter(affected.and(Volume::exists))
                         .map(volume -> "volume " + volume.name())
                         .sorted()
                         .toList();

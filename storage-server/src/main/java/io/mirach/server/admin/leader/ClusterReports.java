@@ -34,6 +34,7 @@ import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.placement.Upkeep;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -60,6 +61,7 @@ public final class ClusterReports {
     private static final long SCHEDULE_LATE_MS = 60_000;
 
     private final ClusterImage image;
+    private final SlotMoves moves;
     private final int level;
     private final NodeObservations seen;
     private final AttachmentTerms terms;
@@ -73,17 +75,23 @@ public final class ClusterReports {
      */
     public ClusterReports(
             ClusterImage image,
+            SlotMoves moves,
             int level,
             NodeObservations seen,
             AttachmentTerms terms,
             Function<PlacementGroupId, Scrubs.Progress> scrubs,
             long nowMs) {
         this.image = image;
+        this.moves = moves;
         this.level = level;
         this.seen = seen;
         this.terms = terms;
         this.scrubs = scrubs;
         this.nowMs = nowMs;
+    }
+
+    public SlotMoves moves() {
+        return moves;
     }
 
     /** See {@link io.mirach.server.cluster.observation.GatewayRuns#twins}. */

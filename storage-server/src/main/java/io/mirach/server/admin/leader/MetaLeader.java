@@ -265,7 +265,13 @@ public final class MetaLeader {
 
     public ClusterReports reports(ClusterImage image) {
         return new ClusterReports(
-                image, level().inForce(), observations, terms, scrubs::progress, clock.millis());
+                image,
+                state().moves(),
+                level().inForce(),
+                observations,
+                terms,
+                scrubs::progress,
+                clock.millis());
     }
 
     public PlacementGroup requireGroup(int pg) {

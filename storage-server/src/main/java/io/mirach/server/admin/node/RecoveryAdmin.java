@@ -21,6 +21,7 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.GroupCommand;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.time.Clock;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -67,7 +68,7 @@ public final class RecoveryAdmin {
         }
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
-        RecoveryView view = view(image, leader.requireGroup(pg), from);
+        RecoveryView view = view(image, leader.state().moves(), leader.requireGroup(pg), from);
         return empty ? emptied(image, leader.requireGroup(pg), view) : view;
     }
 
@@ -254,7 +255,8 @@ public final class RecoveryAdmin {
         return new RemainingReplica(replica, report, up, mixed, unproven);
     }
 
-    RecoveryView view(ClusterImage image, PlacementGroup group, Optional<String> from) {
+    RecoveryView view(
+            ClusterImage image, SlotMoves moves, PlacementGroup group, Optional<String> from) {
         List<RemainingReplica> left = left(image, group);
         Optional<RemainingReplica> survivor =
                 left.stream()
@@ -277,12 +279,12 @@ public final class RecoveryAdmin {
                 left.stream().map(this::replica).toList(),
                 newest,
                 survivor.map(l -> Math.max(0, newest - l.applied())).orElse(0L),
-                volumes(image, group.id()));
+                volumes(image, moves, group.id()));
     }
 
-    private static List<String> volumes(ClusterImage image, PlacementGroupId id) {
+    private static List<String> volumes(ClusterImage image, SlotMoves moves, PlacementGroupId id) {
         return image.volumes().values().stream()
-                .filter(volume -> volume.slots().contains(id))
+                .filter(LostWrites.affectedBy(id, image, moves))
                 .map(Volume::name)
                 .sorted()
                 .toList();

@@ -39,7 +39,7 @@ record PoolChecks(ClusterImage image, ClusterSight sight) {
                                     + pool.name()
                                     + " has "
                                     + present
-                                    + " placement groups, and none can be removed")
+                                    + " placement groups, and only autoscaling removes any")
                     .withRemedy("give at least " + present + ", or 'auto'");
         }
     }

@@ -17,6 +17,7 @@ import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +54,7 @@ abstract class HeardCluster {
                 image(),
                 new ClusterReports(
                         image(),
+                        SlotMoves.NONE,
                         ClusterLevel.NEWEST,
                         seen,
                         new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nowNanos),

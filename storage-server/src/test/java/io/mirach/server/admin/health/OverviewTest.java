@@ -29,6 +29,7 @@ import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.store.space.Room;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -212,7 +213,13 @@ class OverviewTest {
         var terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, nanos::get);
         var reports =
                 new ClusterReports(
-                        image, ClusterLevel.NEWEST, seen, terms, group -> Scrubs.Progress.NONE, 0);
+                        image,
+                        SlotMoves.NONE,
+                        ClusterLevel.NEWEST,
+                        seen,
+                        terms,
+                        group -> Scrubs.Progress.NONE,
+                        0);
         return new VolumeHealth(image, reports)
                 .problems(image.volumes().values()).stream()
                         .map(problem -> problem.code() + " " + problem.detail().split(":", 2)[0])

@@ -25,6 +25,7 @@ import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -163,7 +164,13 @@ class PathFaultTest {
         var terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, nanos::get);
         var reports =
                 new ClusterReports(
-                        image, ClusterLevel.NEWEST, seen, terms, group -> Scrubs.Progress.NONE, 0);
+                        image,
+                        SlotMoves.NONE,
+                        ClusterLevel.NEWEST,
+                        seen,
+                        terms,
+                        group -> Scrubs.Progress.NONE,
+                        0);
 
         assertThat(HealthReport.of(image, reports, Optional.empty()).reasons())
                 .filteredOn(reason -> reason.code().equals("GATEWAY_DOWN"))

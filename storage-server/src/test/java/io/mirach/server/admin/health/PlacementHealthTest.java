@@ -6,6 +6,7 @@ import io.mirach.admin.access.SecurityView;
 import io.mirach.admin.pool.CreatePoolRequest;
 import io.mirach.admin.pool.LevellingView;
 import io.mirach.admin.pool.PoolSettings;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
@@ -71,7 +72,11 @@ class PlacementHealthTest {
     }
 
     private String advice(Layout.Levelling state) {
-        return new GrowthAdvice(cluster.image(), cluster.sight())
+        return advice(state, ClusterLevel.MOVES);
+    }
+
+    private String advice(Layout.Levelling state, int level) {
+        return new GrowthAdvice(cluster.image(), cluster.sight(), level)
                         .items(
                                 Optional.of(
                                         new LevellingView(
@@ -141,7 +146,21 @@ class PlacementHealthTest {
                 .contains("no disk is large enough")
                 .doesNotContain("a quarter");
         cluster.fill(26 * GIB, 0);
-        assertThat(advice(Layout.Levelling.ON)).contains("a quarter");
+        assertThat(advice(Layout.Levelling.ON)).contains("a quarter", "--placement-groups auto");
+        assertThat(advice(Layout.Levelling.ON, ClusterLevel.MOVES - 1))
+                .contains("a quarter", "cluster upgrade");
+    }
+
+    @Test
+    void whereSlotsMoveOnlyASlotCanOutgrowADisk() {
+        form(3, Optional.empty());
+        cluster.fill(13 * GIB, 0);
+        volume("spreads", 32 * DISK, "default");
+        assertThat(advice(Layout.Levelling.ON)).isEmpty();
+        assertThat(advice(Layout.Levelling.ON, ClusterLevel.MOVES - 1))
+                .contains("no disk is large enough");
+        volume("too-much", 64 * DISK, "default");
+        assertThat(advice(Layout.Levelling.ON)).contains("no disk is large enough");
     }
 
     @Test

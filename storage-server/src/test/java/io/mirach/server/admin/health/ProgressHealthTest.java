@@ -23,6 +23,7 @@ import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.PlacementDriver;
@@ -118,7 +119,13 @@ class ProgressHealthTest {
         return HealthReport.of(
                 IMAGE,
                 new ClusterReports(
-                        IMAGE, ClusterLevel.NEWEST, seen, terms, group -> Scrubs.Progress.NONE, 0),
+                        IMAGE,
+                        SlotMoves.NONE,
+                        ClusterLevel.NEWEST,
+                        seen,
+                        terms,
+                        group -> Scrubs.Progress.NONE,
+                        0),
                 Optional.empty());
     }
 

@@ -16,6 +16,7 @@ import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.move.SlotMoves;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
@@ -95,7 +96,7 @@ class RecoveryAdminTest {
 
     private RecoveryView view() {
         return new RecoveryAdmin(null, seen, Clock.systemUTC(), UUID::randomUUID)
-                .view(image, group, Optional.empty());
+                .view(image, SlotMoves.NONE, group, Optional.empty());
     }
 
     @Test
