@@ -2,10 +2,12 @@ package io.mirach.server.chunk;
 
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
+import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.StoredShares;
 import io.mirach.server.store.format.LayerRecord;
+import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.read.LayerTree;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,7 +30,7 @@ import java.util.Set;
  */
 public final class StoredCount {
     /** Layers that rest on each other: of one volume, or of one and its clones. */
-    private record Family(LayerTree tree, int blocksPerExtent) {}
+    private record Family(LayerTree tree, VolumeRecord root) {}
 
     /** Blocks of a volume's layers with the same readers. */
     private record Cell(VolumeId owner, int reader) {}
@@ -43,6 +45,7 @@ public final class StoredCount {
     private final Deque<Family> families = new ArrayDeque<>();
     private final Map<Cell, Long> counted = new HashMap<>();
     private long nextExtent;
+    private boolean servedOnly;
 
     StoredCount(ChunkStore store, GroupTables tables) {
         this.store = store;
@@ -71,6 +74,12 @@ public final class StoredCount {
         }
     }
 
+    /** Leaves out the second copy that a move makes, so that all groups add up to the volume. */
+    public StoredCount ofServedSlots() {
+        servedOnly = true;
+        return this;
+    }
+
     /** Its readers may be any number of clones, so nobody is named as a reader. */
     private void beginAlone(VolumeState state) {
         VolumeId volume = state.volume().volume();
@@ -86,8 +95,7 @@ public final class StoredCount {
                                                 LayerTree.NOBODY))
                         .toList();
         own.forEach(layer -> owners.put(layer.layer(), volume));
-        families.add(
-                new Family(new LayerTree(own, readers::join), state.volume().blocksPerExtent()));
+        families.add(new Family(new LayerTree(own, readers::join), state.volume()));
     }
 
     /** Finds the families whose bottom layers are this volume's. */
@@ -121,7 +129,7 @@ public final class StoredCount {
             families.add(
                     new Family(
                             new LayerTree(newestFirst(bottom, above, readersOf), readers::join),
-                            root.volume().blocksPerExtent()));
+                            root.volume()));
         }
     }
 
@@ -181,14 +189,23 @@ public final class StoredCount {
         OptionalLong next =
                 store.countReaders(
                         family.tree(),
-                        family.blocksPerExtent(),
+                        family.root().blocksPerExtent(),
                         nextExtent,
                         maxExtents,
-                        (layer, reader, blocks) ->
+                        new LayerTree.Tally() {
+                            @Override
+                            public void add(LayerTree.Layer layer, int reader, long blocks) {
                                 counted.merge(
                                         new Cell(owners.get(layer.layer()), reader),
                                         blocks,
-                                        Long::sum));
+                                        Long::sum);
+                            }
+
+                            @Override
+                            public boolean takes(long extent) {
+                                return !servedOnly || family.root().serves(Slot.ofExtent(extent));
+                            }
+                        });
         nextExtent = next.orElse(0);
         if (next.isEmpty()) {
             families.remove();

@@ -127,7 +127,8 @@ final class StoredCounts {
                                     begun,
                                     subject.scope()
                                             .map(machine.get()::countStored)
-                                            .orElseGet(machine.get()::countStored)),
+                                            .orElseGet(machine.get()::countStored)
+                                            .ofServedSlots()),
                     0);
         }
         return running;

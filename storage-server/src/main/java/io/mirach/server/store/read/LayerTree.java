@@ -35,6 +35,11 @@ public record LayerTree(List<Layer> layers, Join join) {
     /** Told of blocks with a value, layer by layer. */
     public interface Tally {
         void add(Layer layer, int readers, long blocks);
+
+        /** Whether it is to be told of that extent. */
+        default boolean takes(long extent) {
+            return true;
+        }
     }
 
     public LayerTree {

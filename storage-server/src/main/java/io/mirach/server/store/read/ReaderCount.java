@@ -126,7 +126,9 @@ public final class ReaderCount {
                     cursor != null && cursor.extent() == extent
                             ? cursor.next(blocksPerExtent)
                             : ExtentRecord.empty(blocksPerExtent);
-            tell(layer, readers[i], held.present());
+            if (tally.takes(extent)) {
+                tell(layer, readers[i], held.present());
+            }
             if (layer.below().isPresent()) {
                 lookThrough(readers[i], held, readers[layer.below().getAsInt()]);
             }
