@@ -16,7 +16,7 @@ import { noVolumes } from "../volumes/page.js";
 import { spaceCard } from "./space.js";
 import { toleranceCard } from "./tolerance.js";
 import { verdict } from "./verdict.js";
-import { workCard } from "./work.js";
+import { WorkCard } from "./work.js";
 
 /** @import { Polled } from "../api/poll.js" */
 /** @import { Cluster, FoundVolumes, Project } from "../api/views.js" */
@@ -37,7 +37,7 @@ export function OverviewPage({ overview, outage }) {
           { class: "thirds" },
           spaceCard(view, view.cluster),
           toleranceCard(view.cluster, overview.old),
-          workCard(view.cluster),
+          h(WorkCard, { cluster: view.cluster }),
         ),
       view.levelling && !isAtRest(view.levelling) && levellingCard(view.levelling),
       div(

@@ -41,7 +41,7 @@ export const levellingCard = ({ state, moving, waiting, leftBytes, secondsLeft }
 const pause = action("Pause rebalancing", "MAINTAIN", () => ({
   title: "Pause rebalancing",
   verb: "Pause",
-  about: "The balancer starts no more moves. Repairs and drains continue.",
+  about: "The balancer starts no more moves, and volumes that change their pool wait. Repairs and drains continue.",
   fields: [{ name: "now", title: "Also cancel the moves in progress", kind: "box" }],
   plan: ({ now }) => ({
     orders: [

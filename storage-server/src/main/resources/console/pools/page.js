@@ -1,8 +1,8 @@
 import { usage } from "../access/projects.js";
 import { v1 } from "../api/http.js";
 import { usePoll } from "../api/poll.js";
-import { action, actionButton } from "../forms/actions.js";
-import { order, post } from "../forms/orders.js";
+import { action, actionButton, actionColumn, actionMenu } from "../forms/actions.js";
+import { order, post, remove } from "../forms/orders.js";
 import { mirach } from "../text/shell.js";
 import { count, size } from "../text/units.js";
 import { dotted } from "../text/words.js";
@@ -40,16 +40,29 @@ export function PoolsPage({ top }) {
           title: "Free",
           cell: ({ freeBytes, totalBytes }) => span(size(freeBytes), quiet(` of ${size(totalBytes)}`)),
         },
+        actionColumn(({ name }) => name !== "default" && actionMenu(name, [removePool(name)])),
       ]),
       note("Sizes are usable capacity, after replication. Pools of one class share its free space."),
     ]),
   ];
 }
 
+/** @param {string} name */
+const removePool = (name) =>
+  action("Remove", "ADMINISTER", () => ({
+    title: `Remove pool ${name}`,
+    verb: "Remove",
+    about: "It must have no volumes, also none in the trash.",
+    plan: () => ({
+      orders: [order(mirach("pool remove", [name]), remove(v1`/pools/${name}`))],
+      done: `Removed pool ${name}`,
+    }),
+  }));
+
 const createPool = action("Create pool", "ADMINISTER", () => ({
   title: "Create a pool",
   verb: "Create",
-  about: "A pool cannot be removed, and keeps its number of replicas.",
+  about: "A pool keeps its number of replicas.",
   fields: [
     NAME_FIELD,
     { name: "class", title: "Device class", example: "default", half: true },

@@ -18,7 +18,7 @@ const poolField = (pools) =>
     title: "Pool",
     choices: pools.map((name) => [name]),
     initial: "default",
-    hint: "The volume and its clones stay in it.",
+    hint: "Its clones will be in it too.",
   };
 
 export const createVolume = action("Create volume", "CHANGE_VOLUMES", async () => ({

@@ -15,11 +15,12 @@ import { takeSnapshots } from "../actions/snapshots.js";
 import { platformName, volumeState } from "../cells.js";
 import { attachmentsCard, gatewaysOf } from "./attachments.js";
 import { ExplainCard } from "./explain.js";
+import { moveCard, moveToPool } from "./move.js";
 import { settingsCards } from "./settings.js";
 import { TreeCard } from "./tree.js";
 
 /** @import { Polled } from "../../api/poll.js" */
-/** @import { Condition, Volume } from "../../api/views.js" */
+/** @import { Condition, Volume, VolumeMove } from "../../api/views.js" */
 /** @import { PageProps } from "../../frame/pages.js" */
 
 /** @param {PageProps} props */
@@ -52,6 +53,8 @@ function Shown({ volume }) {
   const { name, state, labels, parent } = volume;
   /** @type {Polled<Condition>} */
   const { view: condition } = usePoll(v1`/volumes/${name}/health`, 5000);
+  /** @type {Polled<VolumeMove>} */
+  const { view: move } = usePoll(v1`/volumes/${name}/move`, 5000);
   return [
     heading(
       [name, " ", platformName(labels.tags ?? {})],
@@ -60,9 +63,10 @@ function Shown({ volume }) {
         span(dotted(size(volume.sizeBytes), `project ${labels.project}`)),
       ],
       [takeSnapshots([volume]), clone(volume), resize(volume)].map((each) => actionButton(each)),
-      actionMenu(name, [rename(volume), !!parent && flatten(volume), deleteVolumes([volume], "#/volumes")]),
+      actionMenu(name, [rename(volume), !!parent && flatten(volume), move?.state === "DONE" && moveToPool(volume), deleteVolumes([volume], "#/volumes")]),
     ),
     !!condition?.problems.length && section({ class: "card" }, problemList(condition.problems)),
+    move && move.state !== "DONE" && moveCard(volume, move),
     h(LoadCharts, { path: v1`/volumes/${name}/history` }),
     div(
       { class: "split" },

@@ -98,8 +98,22 @@ final class OtherForms {
         tab.visit("/volumes/" + volume, volume);
         tab.shows(pool);
         person.follow("Nodes").press("Pause rebalancing").send("Pause");
-        person.press("Resume rebalancing").send("Resume");
+        ofMove(volume, person.own("spare"));
+        person.follow("Nodes").press("Resume rebalancing").send("Resume");
         tab.shows("Pause rebalancing");
+    }
+
+    /** While rebalancing is paused, so that the move lasts. */
+    private void ofMove(String volume, String spare) {
+        tab.visit("/volumes/" + volume, volume);
+        person.choose(volume, "Move to another pool").send("Move");
+        tab.shows("Waiting: rebalancing is paused");
+        person.press("Cancel move").send("Move back");
+        tab.lacks("Moving to another pool");
+        cluster.mirach("pool create " + spare + " --placement-groups 1");
+        tab.visit("/pools", "Pools");
+        person.choose(spare, "Remove").send("Remove");
+        tab.lacks(spare);
     }
 
     private void ofNode() {

@@ -61,6 +61,7 @@ class ConsoleViewsTest {
                     "RestoreView",
                     "SchedulePreview",
                     "SessionView",
+                    "SlotMovesView",
                     "StandbyView",
                     "TopologyView",
                     "TrashedView",
@@ -68,6 +69,7 @@ class ConsoleViewsTest {
                     "UnprotectedView",
                     "VolumeBackupsView",
                     "VolumeHealthView",
+                    "VolumeMoveView",
                     "VolumeView");
 
     // Any other type has its schema's name, without "View".
@@ -83,6 +85,7 @@ class ConsoleViewsTest {
                     entry("NodeSummary", "StorageNode"),
                     entry("OverviewCluster", "Cluster"),
                     entry("OverviewWork", "Work"),
+                    entry("SlotMovesSlots", "SlotMove"),
                     entry("SnapshotSchedule", "Schedule"),
                     entry("StatusHealth", "Health"),
                     entry("TopologyDisk", "PlacedDisk"),
