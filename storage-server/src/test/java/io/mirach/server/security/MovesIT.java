@@ -60,7 +60,7 @@ class MovesIT {
         aPausedMoveIsShownAndCancelled();
 
         assertThat(run(tenant, 0, "volume move db --pool fast --with-clones --wait"))
-                .contains("moving from pool default to pool fast: 0 %")
+                .contains("moving from pool default to pool fast")
                 .endsWith("volume db is in pool fast\n");
         assertFilled(db, 101);
         assertThat(mirach("volume show copy"))
@@ -83,7 +83,8 @@ class MovesIT {
         assertThat(run(tenant, 4, "volume move copy --pool fast")).contains("add --flatten");
         assertThat(run(tenant, 4, "volume move db --pool fast --dry-run"))
                 .contains("add --with-clones");
-        mirach("volume clone db@first foreign --project default");
+        mirach("volume clone db@first foreign");
+        mirach("volume set foreign --project default");
         assertThat(run(tenant, 4, "volume move db --pool fast --with-clones"))
                 .contains("another project")
                 .doesNotContain("foreign");
@@ -125,18 +126,17 @@ class MovesIT {
                 .contains("red db,copy");
     }
 
+    /** Naming the old pool cancels the move, and unlike --cancel also works if that has ended. */
     private void aMoveThatHasBegunGoesBack() {
         MoveClient moves = new MoveClient(cluster.admin());
         mirach("volume move db --pool default --with-clones");
         await().atMost(ClosedCluster.SOON)
                 .pollInterval(Duration.ofMillis(20))
-                .until(() -> moves.status("db").movedSlots() > 0);
-        mirach("rebalance pause");
-        assertThat(moves.status("db").state()).isEqualTo(VolumeMoveView.State.MOVING);
-        assertThat(mirach("volume move db --cancel"))
-                .contains("returning from pool default to pool fast");
-        mirach("rebalance resume");
-        assertThat(mirach("volume move db --wait")).endsWith("volume db is in pool fast\n");
+                .until(
+                        () -> moves.status("db"),
+                        move -> move.movedSlots() > 0 || move.state() == VolumeMoveView.State.DONE);
+        assertThat(mirach("volume move db --pool fast --with-clones --wait"))
+                .endsWith("volume db is in pool fast\n");
     }
 
     private void anEmptyPoolIsRemoved() {

@@ -21,6 +21,11 @@ import java.util.Optional;
 
 /** How far moves are, by one state of the metadata group. Any thread. */
 public record MoveReport(MetaState state, MoveNotes notes) {
+    // The first part begins within a plan or two.
+    private static final long START_MS = 5_000;
+    private static final String TURN =
+            "the next part needs healthy placement groups whose disks have space and no other move";
+
     private ClusterImage image() {
         return state.image().orElseThrow();
     }
@@ -128,17 +133,12 @@ public record MoveReport(MetaState state, MoveNotes notes) {
                                 .filter(each -> tenant.map(each.project()::equals).orElse(true))
                                 .count();
         long bytes = seen == family.size() ? change.bytes() : 0;
+        long sinceMs = Math.max(0, nowMs - change.orderedAtMs());
         Optional<String> stop = stop(change, running);
         Optional<Long> secondsLeft =
                 done == 0 || stop.isPresent()
                         ? Optional.empty()
-                        : Optional.of(
-                                (long)
-                                        Math.ceil(
-                                                Math.max(0, nowMs - change.orderedAtMs())
-                                                        / 1000.0
-                                                        * (1 - done)
-                                                        / done));
+                        : Optional.of((long) Math.ceil(sinceMs / 1000.0 * (1 - done) / done));
         return new VolumeMoveView(
                 volume.id().value(),
                 volume.name(),
@@ -151,13 +151,10 @@ public record MoveReport(MetaState state, MoveNotes notes) {
                 bytes,
                 (long) (done * bytes),
                 secondsLeft,
-                // It also waits for a moment between any two parts, which needs no mention.
-                running.isEmpty() && done == 0
-                        ? stop.or(
-                                () ->
-                                        Optional.of(
-                                                "it needs healthy placement groups whose disks have space and no other move"))
-                        : stop);
+                stop.or(
+                        () ->
+                                Optional.of(TURN)
+                                        .filter(why -> running.isEmpty() && sinceMs > START_MS)));
     }
 
     /** What keeps it from going on. */
