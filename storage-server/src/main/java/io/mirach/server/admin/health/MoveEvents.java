@@ -112,32 +112,36 @@ record MoveEvents(EventLog log, ClusterImage image, long nowMs) {
     }
 
     private Change moveEnded(String key, EventLog.State state) {
-        Optional<Volume> volume =
-                image.volumes().find(new VolumeId(Long.parseLong(key.substring(VOLUME.length()))));
-        String name = volume.map(Volume::name).orElse(state.label());
-        Optional<String> pool = volume.map(image::poolOf);
-        if (pool.equals(Optional.of(state.value()))) {
+        Volume volume =
+                image.volumes().get(new VolumeId(Long.parseLong(key.substring(VOLUME.length()))));
+        if (volume == null) {
             return change(
                     key,
                     "",
                     "VOLUME_MOVE_ENDED",
-                    name,
-                    "volume %s is in pool %s after %s"
-                            .formatted(
-                                    name,
-                                    state.value(),
-                                    ClockHealth.span(Math.max(0, nowMs - state.sinceMs()))));
+                    state.label(),
+                    "the move of volume " + state.label() + " is over: the volume was deleted");
         }
-        return change(
-                key,
-                "",
-                "VOLUME_MOVE_CANCELLED",
-                name,
-                "the move of volume %s to pool %s was cancelled; it %s"
-                        .formatted(
-                                name,
-                                state.value(),
-                                pool.map(now -> "is in pool " + now).orElse("was deleted")));
+        String name = volume.name();
+        String pool = image.poolOf(volume);
+        return pool.equals(state.value())
+                ? change(
+                        key,
+                        "",
+                        "VOLUME_MOVE_ENDED",
+                        name,
+                        "volume %s is in pool %s after %s"
+                                .formatted(
+                                        name,
+                                        pool,
+                                        ClockHealth.span(Math.max(0, nowMs - state.sinceMs()))))
+                : change(
+                        key,
+                        "",
+                        "VOLUME_MOVE_CANCELLED",
+                        name,
+                        "the move of volume %s to pool %s was cancelled; it is in pool %s"
+                                .formatted(name, state.value(), pool));
     }
 
     private static Change forgotten(String key) {
