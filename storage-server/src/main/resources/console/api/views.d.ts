@@ -631,6 +631,23 @@ export type Session = {
   expiresAtMs: number;
   node: string;
 };
+export type SlotMove = {
+  volume: string;
+  reason: SlotMovesReason;
+  stage: SlotMovesStage;
+  fromGroup: number;
+  toGroup: number;
+  slots: number;
+  bytes: number;
+  leftBytes: number;
+};
+export type SlotMoves = {
+  moving: SlotMove[];
+  poolChanges: number;
+  retiringGroups: number[];
+};
+export type SlotMovesReason = "POOL_CHANGE" | "REBALANCE" | "RETIREMENT";
+export type SlotMovesStage = "COPYING" | "SWITCHING" | "CLEANING" | "DIFFERS";
 export type SnapshotScheduleRule = {
   everyMs: number;
   keepMs: number;
@@ -779,6 +796,21 @@ export type VolumeHealth = {
   problems: Problem[];
   load?: Load | null;
 };
+export type VolumeMove = {
+  id: number;
+  volume: string;
+  from: string;
+  to: string;
+  state: VolumeMoveState;
+  volumes: number;
+  slots: number;
+  movedSlots: number;
+  bytes: number;
+  movedBytes: number;
+  secondsLeft?: number | null;
+  waitsFor?: string | null;
+};
+export type VolumeMoveState = "MOVING" | "RETURNING" | "DONE";
 export type VolumeState = "CREATING" | "AVAILABLE" | "DELETING";
 export type Work = {
   kind: OverviewWorkKind;

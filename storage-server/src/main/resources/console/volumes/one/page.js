@@ -63,7 +63,12 @@ function Shown({ volume }) {
         span(dotted(size(volume.sizeBytes), `project ${labels.project}`)),
       ],
       [takeSnapshots([volume]), clone(volume), resize(volume)].map((each) => actionButton(each)),
-      actionMenu(name, [rename(volume), !!parent && flatten(volume), move?.state === "DONE" && moveToPool(volume), deleteVolumes([volume], "#/volumes")]),
+      actionMenu(name, [
+        rename(volume),
+        !!parent && flatten(volume),
+        move?.state === "DONE" && moveToPool(volume),
+        deleteVolumes([volume], "#/volumes"),
+      ]),
     ),
     !!condition?.problems.length && section({ class: "card" }, problemList(condition.problems)),
     move && move.state !== "DONE" && moveCard(volume, move),

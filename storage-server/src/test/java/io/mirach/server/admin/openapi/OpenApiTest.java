@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.Routes;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.AuditRecord;
@@ -66,7 +67,12 @@ class OpenApiTest {
     void itHasThePathsThatClientsKnow() throws IllegalAccessException {
         List<String> paths = new ArrayList<>(List.of("/healthz", "/metrics"));
         for (Class<?> table :
-                List.of(Routes.class, BackupPaths.class, PoolClient.class, AlertCalls.class)) {
+                List.of(
+                        Routes.class,
+                        BackupPaths.class,
+                        PoolClient.class,
+                        MoveClient.class,
+                        AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));
             }
