@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -41,6 +42,7 @@ import picocli.CommandLine.Parameters;
             "  mirach volume move vm1",
             "  mirach volume move vm1 --cancel"
         })
+@NullMarked
 final class VolumeMoveCommand extends ChangeCommand {
     private static final Duration LOOK_INTERVAL = Duration.ofSeconds(1);
     // For a cluster that does not answer. The move itself may take days.

@@ -13,6 +13,7 @@ import io.mirach.admin.access.ClientView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
@@ -152,7 +153,12 @@ final class PermissionTable {
         callers.put(SOCKET, AdminClient.ofSocket(cluster.socket(0)));
         List<String> paths = new ArrayList<>(List.of("/healthz", "/metrics"));
         for (Class<?> table :
-                List.of(Routes.class, BackupPaths.class, PoolClient.class, AlertCalls.class)) {
+                List.of(
+                        Routes.class,
+                        BackupPaths.class,
+                        PoolClient.class,
+                        MoveClient.class,
+                        AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));
             }
