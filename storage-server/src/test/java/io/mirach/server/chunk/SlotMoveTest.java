@@ -163,6 +163,22 @@ class SlotMoveTest extends TwoGroups {
     }
 
     @Test
+    void reportsCountAMovingBlockInOneGroupAndDisksInBoth() {
+        write(source, BLOCK, 1);
+        begin();
+        ok(target, pages().round());
+
+        assertThat(stored(source.machine.countStored().ofServedSlots())).isEqualTo(4096);
+        assertThat(stored(target.machine.countStored().ofServedSlots())).isZero();
+        assertThat(stored(target.machine.countStored())).isEqualTo(4096);
+    }
+
+    private static long stored(StoredCount count) {
+        assertThat(count.step(100)).isTrue();
+        return count.shares().get(VOLUME).totalBytes();
+    }
+
+    @Test
     void aLatePageChangesNothing() {
         write(source, BLOCK, 1);
         begin();
