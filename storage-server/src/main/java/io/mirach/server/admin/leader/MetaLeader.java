@@ -14,6 +14,7 @@ import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.MetaGroup;
@@ -42,6 +43,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -59,6 +61,9 @@ public final class MetaLeader {
     private static final long POLL_HEARTBEATS_MS = 100;
     public static final long SURVEY_TIMEOUT_MS = 10_000;
     private static final int MAP_TRIES = 5;
+    // No group serves a slot while it switches over. Together these outlast an election.
+    private static final int SWITCH_TRIES = 50;
+    private static final long SWITCH_PAUSE_MS = 100;
 
     private final ClusterMap map;
     private final MetaGroup meta;
@@ -413,12 +418,18 @@ public final class MetaLeader {
             try {
                 return question.get();
             } catch (MirachException e) {
-                // A snapshot was taken, or a slot moved, since the map that was looked at.
+                // A snapshot was taken since the map that was looked at.
                 boolean mapWasOld =
-                        e.code() == ErrorCode.STALE_LAYER
-                                || e.code() == ErrorCode.UNKNOWN_LAYER
-                                || e.code() == ErrorCode.WRONG_PG;
-                if (!mapWasOld || tries == MAP_TRIES) {
+                        e.code() == ErrorCode.STALE_LAYER || e.code() == ErrorCode.UNKNOWN_LAYER;
+                if (e.code() == ErrorCode.WRONG_PG && tries < SWITCH_TRIES) {
+                    join(
+                            Scheduler.completeOnTimeout(
+                                    new CompletableFuture<>(),
+                                    true,
+                                    SWITCH_PAUSE_MS,
+                                    TimeUnit.MILLISECONDS),
+                            CHANGE_TIMEOUT_MS);
+                } else if (!mapWasOld || tries >= MAP_TRIES) {
                     throw e;
                 }
             }

@@ -91,6 +91,20 @@ class MetaLeaderTest {
     }
 
     @Test
+    void aQuestionWaitsForASlotThatSwitchesOver() {
+        long switchedNanos = System.nanoTime() + 250_000_000;
+        String answer =
+                MetaLeader.byNewestMap(
+                        () -> {
+                            if (System.nanoTime() - switchedNanos < 0) {
+                                throw new MirachException(ErrorCode.WRONG_PG, "frozen");
+                            }
+                            return "served";
+                        });
+        assertThat(answer).isEqualTo("served");
+    }
+
+    @Test
     void aSnapshotBeyondANodesMemoryIsRefused() {
         ManySnapshots.hearSmallNode(observations, log.state());
         meta.reached(ManySnapshots.upTo(100, log.state()), 0);
