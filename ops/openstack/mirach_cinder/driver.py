@@ -15,7 +15,8 @@ from mirach_cinder import __version__
 from mirach_cinder.api import Api, Json, MirachError, route, tolerating
 from mirach_cinder.hosts import HostOrders, check_connector, remove_lock
 from mirach_cinder.limits import limits_of
-from mirach_cinder.pools import DEFAULT_POOL, pool_of, settle_pool
+from mirach_cinder.moves import move, refuse_if_moving
+from mirach_cinder.pools import DEFAULT_POOL, host_in, pool_of, settle_pool
 
 LOG = log.getLogger(__name__)
 
@@ -67,10 +68,12 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
         self._create(volume, route("volumes"), {}, source="")
 
     def create_volume_from_snapshot(self, volume: objects.Volume, snapshot: objects.Snapshot) -> None:
+        refuse_if_moving(self._api, snapshot.volume_name)
         clones = route("volumes", snapshot.volume_name, "clones")
         self._create(volume, clones, {"snapshot": snapshot.name, "flattenDeep": True}, source=snapshot.name)
 
     def create_cloned_volume(self, volume: objects.Volume, src_vref: objects.Volume) -> None:
+        refuse_if_moving(self._api, src_vref.name)
         self._create(volume, route("volumes", src_vref.name, "clones"), {"flattenDeep": True}, source=src_vref.name)
 
     def clone_image(
@@ -141,15 +144,22 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
     def retype(
         self, context: RequestContext, volume: objects.Volume, new_type: objects.VolumeType, diff: Json, host: Json
     ) -> tuple[bool, Optional[Json]]:
-        if self._api.call("GET", route("volumes", volume.name))["pool"] != pool_of(new_type.id):
-            # Cinder copies it, if it may migrate.
+        """Wait for the move, so that Cinder's record always names the pool that Mirach names."""
+        pool, limits = pool_of(new_type.id), limits_of(new_type.id, volume.size)
+        try:
+            move(self._api, volume.name, pool)
+        except MirachError as e:
+            LOG.warning("%s does not move to pool %s; Cinder copies it if it may: %s", volume.name, pool, e.text)
             return False, None
         # A tag that an operator has set stays, unless a type names it.
         type_tags = {} if _is_cinders_own(volume) else _type_tags(new_type.id)
         labels = {"tags": type_tags, "untag": list(_type_tags(volume.volume_type_id))}
-        self._set(volume, {"limits": limits_of(new_type.id, volume.size), "labels": labels})
+        self._set(volume, {"limits": limits, "labels": labels})
         # Else Cinder records the pool that the scheduler has chosen.
-        return True, {"host": volume.host}
+        update = {"host": host_in(volume, pool)}
+        # A detach during the move has set a new status, and Cinder would restore the one from before.
+        status = objects.Volume.get_by_id(context, volume.id).status
+        return True, update if status == volume.status else {**update, "status": status}
 
     def accept_transfer(self, context: RequestContext, volume: objects.Volume, new_user: str, new_project: str) -> None:
         self._set(volume, {"labels": {"tags": {**_tags(volume), "cinder/project": _printable(new_project)}}})

@@ -14,6 +14,11 @@ def pool_of(volume_type_id: Optional[str]) -> str:
     return specs.get("pool_name", specs.get("capabilities:pool_name", DEFAULT_POOL))
 
 
+def host_in(volume: objects.Volume, pool: str) -> str:
+    """Return what Cinder records of a volume in that pool."""
+    return str(volume_utils.append_host(volume_utils.extract_host(volume.host), pool))
+
+
 def settle_pool(volume: objects.Volume) -> str:
     """Return the pool of a new volume, and correct Cinder's record of it.
 
@@ -22,6 +27,6 @@ def settle_pool(volume: objects.Volume) -> str:
     """
     pool = pool_of(volume.volume_type_id)
     if volume_utils.extract_host(volume.host, "pool") != pool:
-        volume.host = volume_utils.append_host(volume_utils.extract_host(volume.host), pool)
+        volume.host = host_in(volume, pool)
         volume.save()
     return pool

@@ -11,7 +11,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cloud import TENANT
+from cloud import HOST, TENANT
 from cluster import await_true, free_ports
 from nvme import GIB, Disk, connector
 
@@ -202,3 +202,23 @@ def test_cinder_and_mirach_list_the_same_and_nothing_is_left(cluster, tmp_path):
         assert in_cinder(cinder) == in_mirach(cluster) == ({}, set(), set())
     await_true(lambda: not cluster.admin("GET", "/v1/trash") and not cluster.admin("GET", "/v1/attachments"))
     print(f"{ROUNDS} rounds in {time.monotonic() - begun:.0f} s; nothing is left")
+
+
+def test_the_scheduler_lets_a_retype_move_an_attached_volume(cluster, tmp_path):
+    cluster.admin("POST", "/v1/pools", {"name": "fast", "settings": {"placementGroups": 1}})
+    await_true(lambda: cluster.admin("GET", "/v1/pools/fast")["ready"])
+    with contextlib.closing(Cinder(tmp_path, cluster.backend())) as cinder:
+        cinder.start()
+        cinder.ask("POST", "types", {"volume_type": {"name": "fast", "extra_specs": {"pool_name": "fast"}}})
+        volume = cinder.create("volume", size=1)
+        with cinder.disk(volume, HOSTS[0]) as disk:
+            disk.write(0, "old")
+            snapshot = cinder.create("snapshot", volume_id=volume)
+            disk.write(0, "new")
+            cinder.act(volume, {"os-retype": {"new_type": "fast", "migration_policy": "on-demand"}}, then="in-use")
+            assert disk.read(0) == "new"
+        with cinder.disk(cinder.create("volume", size=1, snapshot_id=snapshot), HOSTS[1]) as disk:
+            assert disk.read(0) == "old"
+        for each in cinder.listed("volume"):
+            assert (each["volume_type"], each["os-vol-host-attr:host"]) == ("fast", HOST + "#fast")
+            assert cluster.admin("GET", f"/v1/volumes/volume-{each['id']}")["pool"] == "fast"

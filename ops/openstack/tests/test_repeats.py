@@ -193,6 +193,8 @@ def test_a_half_made_clone_that_is_given_up_is_made_again(cloud, driver, cluster
 
     def attempt(*request):
         answer = send(*request)
+        if f"/v1/volumes/{clone.name}" not in request:
+            return answer
         monkeypatch.undo()
         cluster.admin("DELETE", f"/v1/volumes/{clone.name}?now=true")
         return {**answer, "state": "CREATING"}
