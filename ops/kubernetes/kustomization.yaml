@@ -24,7 +24,7 @@ secretGenerator:
 
 images:
   - {name: mirach, newName: <registry>/mirach, newTag: <version>}
-  - {name: csi-provisioner, newName: <registry>/sig-storage/csi-provisioner, newTag: v5.3.0}
+  - {name: csi-provisioner, newName: <registry>/sig-storage/csi-provisioner, newTag: v6.0.0}
   - {name: csi-attacher, newName: <registry>/sig-storage/csi-attacher, newTag: v4.9.0}
-  - {name: csi-resizer, newName: <registry>/sig-storage/csi-resizer, newTag: v1.14.0}
+  - {name: csi-resizer, newName: <registry>/sig-storage/csi-resizer, newTag: v2.0.0}
   - {name: csi-snapshotter, newName: <registry>/sig-storage/csi-snapshotter, newTag: v8.3.0}

@@ -12,9 +12,9 @@ image:
 sidecars:
   # A release's chart has their public registry here. If it is empty, mirror them to image.registry.
   registry: ""
-  provisioner: sig-storage/csi-provisioner:v5.3.0
+  provisioner: sig-storage/csi-provisioner:v6.0.0
   attacher: sig-storage/csi-attacher:v4.9.0
-  resizer: sig-storage/csi-resizer:v1.14.0
+  resizer: sig-storage/csi-resizer:v2.0.0
   snapshotter: sig-storage/csi-snapshotter:v8.3.0
 
 # An existing Mirach cluster. Leave this empty with storage.enabled.

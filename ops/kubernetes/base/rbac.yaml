@@ -28,7 +28,7 @@ rules:
     resources: [events]
     verbs: [create, patch]
   - apiGroups: [storage.k8s.io]
-    resources: [storageclasses, csinodes]
+    resources: [storageclasses, volumeattributesclasses, csinodes]
     verbs: [get, list, watch]
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]
