@@ -15,6 +15,7 @@ import io.mirach.ops.csi.rpc.NodeId;
 import io.mirach.ops.csi.rpc.Rpc;
 import io.mirach.ops.csi.wire.CapacityRange;
 import io.mirach.ops.csi.wire.ControllerExpandVolumeRequest;
+import io.mirach.ops.csi.wire.ControllerModifyVolumeRequest;
 import io.mirach.ops.csi.wire.ControllerPublishVolumeRequest;
 import io.mirach.ops.csi.wire.ControllerPublishVolumeResponse;
 import io.mirach.ops.csi.wire.ControllerUnpublishVolumeRequest;
@@ -133,6 +134,12 @@ final class CsiCaller implements AutoCloseable {
         return ControllerExpandVolumeRequest.newBuilder()
                 .setVolumeId(volume)
                 .setCapacityRange(range(sizeBytes, 0));
+    }
+
+    static ControllerModifyVolumeRequest.Builder modification(String volume, String pool) {
+        return ControllerModifyVolumeRequest.newBuilder()
+                .setVolumeId(volume)
+                .putAttributes("pool", pool);
     }
 
     static DeleteVolumeRequest.Builder deletion(String volume) {

@@ -135,6 +135,8 @@ public abstract class CsiCases {
                                         "data",
                                         "namespace",
                                         "shop",
+                                        "csi-pool",
+                                        "default",
                                         "csi-name",
                                         "pvc- \u00e4")));
         assertThat(view.limits()).isEqualTo(new IoLimits(500, 0, 0, 10 * MIB, 1000));
@@ -157,8 +159,8 @@ public abstract class CsiCases {
     }
 
     @Test
-    void aClassChoosesThePoolAndNoCloneLeavesIt() {
-        new PooledClaims(cluster, csi).check();
+    void classesChooseAndChangeThePool() {
+        new PooledClaims(cluster, csi, a).check();
     }
 
     @Test
@@ -175,7 +177,8 @@ public abstract class CsiCases {
                 creation("x", MIB).putParameters("readBytesPerSecond", "1"),
                 INVALID_ARGUMENT,
                 "64 KiB");
-        csi.refuses(creation("x", MIB).putAttributes("readIops", "1"), INVALID_ARGUMENT, "classes");
+        csi.refuses(
+                creation("x", MIB).putAttributes("readIops", "1"), INVALID_ARGUMENT, "have pool");
         csi.refuses(
                 creation("x", MIB).addVolumeCapabilities(mount("ntfs", Mode.SINGLE_NODE_WRITER)),
                 INVALID_ARGUMENT,

@@ -6,6 +6,7 @@ import io.mirach.ops.csi.rpc.Patience;
 import io.mirach.ops.csi.rpc.Rpc;
 import io.mirach.ops.csi.rpc.Turns;
 import io.mirach.ops.csi.wire.ControllerExpandVolumeRequest;
+import io.mirach.ops.csi.wire.ControllerModifyVolumeRequest;
 import io.mirach.ops.csi.wire.ControllerPublishVolumeRequest;
 import io.mirach.ops.csi.wire.ControllerUnpublishVolumeRequest;
 import io.mirach.ops.csi.wire.DeleteSnapshotRequest;
@@ -24,6 +25,7 @@ public final class ControllerService {
     private static final int CLONE_VOLUME = 7;
     private static final int EXPAND_VOLUME = 9;
     private static final int SINGLE_NODE_MULTI_WRITER = 13;
+    private static final int MODIFY_VOLUME = 14;
 
     private ControllerService() {}
 
@@ -44,7 +46,8 @@ public final class ControllerService {
                                 LIST_SNAPSHOTS,
                                 CLONE_VOLUME,
                                 EXPAND_VOLUME,
-                                SINGLE_NODE_MULTI_WRITER))
+                                SINGLE_NODE_MULTI_WRITER,
+                                MODIFY_VOLUME))
                 .method(
                         "CreateVolume",
                         io.mirach.ops.csi.wire.CreateVolumeRequest.getDefaultInstance(),
@@ -55,6 +58,10 @@ public final class ControllerService {
                         "ControllerExpandVolume",
                         ControllerExpandVolumeRequest.getDefaultInstance(),
                         volumes::expand)
+                .order(
+                        "ControllerModifyVolume",
+                        ControllerModifyVolumeRequest.getDefaultInstance(),
+                        new PoolChanges(cluster, turns)::modify)
                 .method(
                         "ValidateVolumeCapabilities",
                         ValidateVolumeCapabilitiesRequest.getDefaultInstance(),

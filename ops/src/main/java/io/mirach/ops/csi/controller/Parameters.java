@@ -49,6 +49,12 @@ record Parameters(IoLimitsChange limits, Map<String, String> tags, String pool) 
                 Pool.checkName(POOL, given.getOrDefault(POOL, Pool.DEFAULT)));
     }
 
+    /** Of a volume attributes class. Fails with an IllegalArgumentException. */
+    static Optional<String> poolOfAttributes(Map<String, String> given) {
+        requireKnown(given, List.of(POOL));
+        return Optional.ofNullable(given.get(POOL)).map(name -> Pool.checkName(POOL, name));
+    }
+
     /** A misspelt limit must not pass for none. */
     static void requireKnown(Map<String, String> given, List<String> known) {
         for (String key : given.keySet()) {

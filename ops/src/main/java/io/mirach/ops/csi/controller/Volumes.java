@@ -32,6 +32,7 @@ import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesRequest;
 import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesResponse;
 import io.mirach.ops.csi.wire.VolumeCapability;
 import io.mirach.ops.csi.wire.VolumeContentSource;
+import io.mirach.protocol.MirachException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,16 +91,15 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                 floorBytes = XFS_BYTES;
             }
         }
-        if (request.getAttributesCount() > 0) {
-            throw new IllegalArgumentException(
-                    "volume attributes classes are not offered; set limits in the storage class");
-        }
         Parameters parameters = Parameters.of(request.getParametersMap());
+        String pool =
+                Parameters.poolOfAttributes(request.getAttributesMap()).orElse(parameters.pool());
         Sizes sizes = Sizes.of(request.getCapacityRange());
         String source = source(request.getVolumeContentSource());
         Map<String, String> tags = new HashMap<>(parameters.tags());
         // CSI allows tabs and line breaks in names.
         tags.put(NAME_TAG, csiName.replaceAll("\\s", " "));
+        tags.put(PoolChanges.TAG, pool);
         if (!source.isEmpty()) {
             tags.put(SOURCE_TAG, source);
         } else if (sizes.leastBytes() == 0) {
@@ -109,7 +109,7 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                             Math.min(DEFAULT_BYTES, sizes.mostBytes() / Block.BYTES * Block.BYTES));
         }
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, tags);
-        return new Wish(sizes, floorBytes, source, labels, parameters.limits(), parameters.pool());
+        return new Wish(sizes, floorBytes, source, labels, parameters.limits(), pool);
     }
 
     private static String source(VolumeContentSource source) {
@@ -128,24 +128,51 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
     private VolumeView create(AdminClient client, String name, Wish wish)
             throws InterruptedException {
         Supplier<Optional<VolumeView>> look = () -> Cluster.find(() -> client.volume(name));
-        VolumeView volume = look.get().orElseGet(() -> make(client, name, wish));
+        Optional<VolumeView> earlier = look.get();
+        VolumeView volume = earlier.orElseGet(() -> make(client, name, wish));
         if (!wish.sizes().allows(volume.sizeBytes())
                 || !wish.source().equals(volume.labels().tags().getOrDefault(SOURCE_TAG, ""))
-                || !wish.pool().equals(volume.pool())
+                || !wish.pool().equals(PoolChanges.askedFor(volume))
                 || !wish.limits().applyTo(volume.limits()).equals(volume.limits())) {
             throw Rpc.failure(
                     Status.ALREADY_EXISTS,
                     "volume " + name + " has another size, source, pool or limit");
         }
         Predicate<VolumeView> usable = now -> now.state() == Volume.State.AVAILABLE;
-        return usable.test(volume)
-                ? volume
-                : patience.until(() -> look.get().filter(usable))
-                        .orElseThrow(
-                                () ->
-                                        Rpc.failure(
-                                                Status.UNAVAILABLE,
-                                                "volume " + name + " is still being created"));
+        VolumeView ready =
+                usable.test(volume)
+                        ? volume
+                        : patience.until(() -> look.get().filter(usable))
+                                .orElseThrow(
+                                        () ->
+                                                Rpc.failure(
+                                                        Status.UNAVAILABLE,
+                                                        "volume "
+                                                                + name
+                                                                + " is still being created"));
+        if (!wish.source().isEmpty()) {
+            place(client, ready, wish.pool(), earlier.isEmpty());
+        }
+        return ready;
+    }
+
+    /**
+     * A clone begins in its source's pool. After a final error the provisioner assumes that there
+     * is no volume, so a new one is deleted. An earlier call's may hold data.
+     */
+    private static void place(AdminClient client, VolumeView clone, String pool, boolean isNew) {
+        try {
+            PoolChanges.order(client, clone, pool);
+        } catch (MirachException e) {
+            Status status = Rpc.statusOf(e);
+            if (!isNew || status.getCode() == Status.Code.UNAVAILABLE) {
+                throw Status.UNAVAILABLE
+                        .withDescription(status.getDescription())
+                        .asRuntimeException();
+            }
+            new PlatformClient(client).deleteKeepingSnapshots(clone.name(), true);
+            throw e;
+        }
     }
 
     private static VolumeView make(AdminClient client, String name, Wish wish) {
@@ -176,7 +203,7 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                         Optional.of(wish.labels()),
                         Optional.of(wish.limits()),
                         true,
-                        Optional.of(wish.pool())));
+                        Optional.empty()));
     }
 
     /** There is no space for a volume that cannot be created. */

@@ -148,7 +148,8 @@ public final class Rpc {
         return status.withDescription(detail).asRuntimeException();
     }
 
-    private static Status statusOf(Exception e) {
+    /** What the caller gets for a failure. */
+    public static Status statusOf(Exception e) {
         if (e instanceof StatusRuntimeException known) {
             return known.getStatus();
         }
