@@ -57,6 +57,7 @@ class WireNumbersTest {
                                 + " READ_CLOCK=68"
                                 + " DISCARD_OUTVOTED=72 BACKFILL_ROUND=81 BACKFILL_NEED=82"
                                 + " META_FOLLOWED=90 META_REMAINS=91 LIST_VOLUMES=92"
+                                + " READ_MOVING_SLOTS=93 TEND_MOVE=94 SURVEY_SLOTS=95"
                                 + " REPORT_LOAD=100 READ_HISTORY=101 PROBE=110");
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Replica;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
@@ -84,8 +83,7 @@ class SurvivorsTest {
     }
 
     private MetaRebuild order(long nowMs) {
-        return survivors.rebuild(
-                Caller.local("root", "node-1"), "recover", nowMs, ClusterLevel.NEWEST);
+        return survivors.rebuild(Caller.local("root", "node-1"), "recover", nowMs, 0);
     }
 
     private void requireRefused(String why) {
