@@ -157,6 +157,9 @@ final class ChaosCommand implements Callable<Integer> {
                     "A closed cluster: keys, TLS and audit log; LUKS under what guests mount.")
     boolean closed;
 
+    @Option(names = "--moves", description = "Volumes change between two pools all the time.")
+    boolean moves;
+
     @Option(names = "--list", description = "List workloads and faults, and end.")
     boolean list;
 
@@ -235,6 +238,7 @@ final class ChaosCommand implements Callable<Integer> {
                 groups,
                 isZoned(),
                 closed,
+                moves,
                 fill.percent.map(this::level),
                 workload,
                 chosen,
@@ -305,7 +309,8 @@ final class ChaosCommand implements Callable<Integer> {
                 + fill.percent
                         .map(live -> " --live " + live + " --disk-mib " + fill.diskMib)
                         .orElse("")
-                + (closed ? " --closed" : "");
+                + (closed ? " --closed" : "")
+                + (moves ? " --moves" : "");
     }
 
     private void print(ChaosReport report, ChaosSettings settings, PrintWriter out) {

@@ -1,6 +1,8 @@
 package io.mirach.ops.chaos;
 
+import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.CliClock;
+import io.mirach.model.Layout;
 import io.mirach.ops.chaos.ChaosReport.Strikes;
 import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.ops.chaos.cluster.Cluster;
@@ -18,6 +20,7 @@ import io.mirach.ops.chaos.history.History;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
 import io.mirach.ops.chaos.history.Violation;
 import io.mirach.ops.chaos.workload.Filler;
+import io.mirach.ops.chaos.workload.Mover;
 import io.mirach.ops.chaos.workload.Workload;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -146,6 +149,9 @@ final class ChaosRun {
         if (settings.fill().isPresent() && !fault.suitsFilledDisks()) {
             return Optional.of("it does not work with --live");
         }
+        if (settings.moves() && !fault.suitsMoves()) {
+            return Optional.of("it does not work with --moves");
+        }
         return fault.suitsDisks(settings.disks())
                 ? Workloads.unsuited(settings.workload(), fault)
                 : Optional.of("it needs --disks " + (settings.disks() == 1 ? "2 or more" : "1"));
@@ -199,19 +205,32 @@ final class ChaosRun {
             started.start();
         }
         tell("the cluster serves");
+        // Small disks would have large groups give up slots, and these faults aim at a group's
+        // blocks.
+        if (faults.stream()
+                .anyMatch(fault -> fault.gear().contains(Gear.SMALL_DISK) && !fault.suitsMoves())) {
+            new PoolClient(started.admin()).setLevelling(Layout.Levelling.PAUSED);
+        }
         if (settings.fill().isPresent()) {
             filler = Optional.of(new Filler(started, random.nextLong(), this::tell));
             filler.get().start(settings.fill().get().livePercent());
             filledAfterNanos = elapsedNanos();
         }
-        try (Workload workload = Workloads.create(settings.workload(), started, history, random)) {
+        try (Workload workload = Workloads.create(settings.workload(), started, history, random);
+                Mover mover = new Mover(started)) {
             workload.start();
+            if (settings.moves()) {
+                mover.start();
+            }
             Fault.Scene scene = new Fault.Scene(started, workload, random, clock);
             List<Violation> violations;
             do {
                 violations = faults.isEmpty() ? calm(scene) : round(faults, scene);
             } while (violations.isEmpty() && !isDone(faults));
             if (violations.isEmpty()) {
+                if (settings.moves()) {
+                    tell(mover.conclude());
+                }
                 workload.confirmAll();
                 String done = workload.conclude();
                 if (!done.isEmpty()) {

@@ -149,6 +149,7 @@ class ChaosIT {
                         Cluster.DEFAULT_GROUPS,
                         false,
                         closed,
+                        false,
                         Optional.empty(),
                         workload,
                         Faults.parse(faults),

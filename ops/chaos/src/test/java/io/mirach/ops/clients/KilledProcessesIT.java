@@ -42,14 +42,19 @@ class KilledProcessesIT extends SharedCluster {
     @Order(8)
     class SlowDisk extends SlowDiskCases {}
 
-    /** No node starts after it, because the damaged files stay. */
+    /** Late, because it leaves a second pool. */
     @Nested
     @Order(9)
+    class MovingVolume extends MovingVolumeCases {}
+
+    /** No node starts after it, because the damaged files stay. */
+    @Nested
+    @Order(10)
     class DamagedBlocks extends DamagedBlocksCases {}
 
     /** Last, so that the killed node need not start again. */
     @Nested
-    @Order(10)
+    @Order(11)
     @Tag("quick")
     class KilledLeader extends KilledLeaderCases {}
 }

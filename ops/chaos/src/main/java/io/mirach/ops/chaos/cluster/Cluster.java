@@ -56,7 +56,6 @@ public final class Cluster implements AutoCloseable {
 
     private final Network network;
     private final Equipment equipment;
-    private final int placementGroups;
     private final List<ClusterNode> nodes = new ArrayList<>();
     // Closed by any thread.
     private final List<Gateway> gateways = new CopyOnWriteArrayList<>();
@@ -67,6 +66,7 @@ public final class Cluster implements AutoCloseable {
     // Of a closed cluster, once it is formed.
     private volatile Optional<Credentials> administrator = Optional.empty();
     private volatile AdminClient admin;
+    private int placementGroups;
     private boolean zoned;
     private boolean autoscaled;
 
@@ -210,11 +210,7 @@ public final class Cluster implements AutoCloseable {
         return newMount(gateway, export, equipment.folder());
     }
 
-    /**
-     * The same in a folder of its own, as several are mounted.
-     *
-     * @param folder is there
-     */
+    /** The same in an existing folder of its own, as several are mounted. */
     public MountedVolume newMount(Gateway gateway, String export, Path folder) {
         MountedVolume mount =
                 new MountedVolume(
@@ -369,6 +365,11 @@ public final class Cluster implements AutoCloseable {
                     admin.setDuty(node.name(), duty);
                     return true;
                 });
+    }
+
+    /** A further pool has got so many groups, which faults are to strike too. */
+    public void countGroups(int more) {
+        placementGroups += more;
     }
 
     public int placementGroupCount() {

@@ -13,7 +13,8 @@ public final class ZonedPool {
     /** Two in each zone, so that any one can be drained. */
     public static final int MIN_NODES = 6;
 
-    static final String NAME = "zoned";
+    public static final String NAME = "zoned";
+
     private static final int ZONES = 3;
 
     private ZonedPool() {}

@@ -5,6 +5,7 @@ import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.cluster.Gear;
 import io.mirach.ops.chaos.workload.Workload;
+import io.mirach.ops.chaos.workload.registers.RegistersWorkload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,6 +42,13 @@ public interface Fault {
     /** Whether it works beside gibibytes of other data, none of whose writes may fail. */
     default boolean suitsFilledDisks() {
         return !touchesDisk();
+    }
+
+    /**
+     * Whether it works while slots move. Most faults of the registers aim at one group's blocks.
+     */
+    default boolean suitsMoves() {
+        return needs() != RegistersWorkload.class;
     }
 
     /** Why it cannot be done to this cluster; empty if it can. */

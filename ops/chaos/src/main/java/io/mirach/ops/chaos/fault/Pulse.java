@@ -15,6 +15,7 @@ import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
+import io.mirach.ops.chaos.workload.Mover;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.tls.Credentials;
 import io.netty.buffer.ByteBuf;
@@ -50,7 +51,7 @@ final class Pulse implements AutoCloseable {
     private static final Duration STRUCK_LIMIT = FAILOVER.plusSeconds(30);
 
     private static final Duration INTERVAL = Duration.ofMillis(200);
-    private static final String NAME = "pulse";
+    private static final String NAME = Mover.STAYING_VOLUME;
     private static final Pattern APPLIED =
             Pattern.compile("(?m)^mirach_replica_applied_index\\{group=\"pg(\\d+)\"} (\\S+)$");
 
@@ -96,7 +97,8 @@ final class Pulse implements AutoCloseable {
                         .add(threads.submit(() -> beat(offset)));
             }
         }
-        others.add(threads.submit(() -> watch(node, struckGroups)));
+        begun.removeAll(struckGroups);
+        others.add(threads.submit(() -> watch(node, begun)));
     }
 
     private Duration beat(long offset) throws InterruptedException {
@@ -123,7 +125,7 @@ final class Pulse implements AutoCloseable {
     /**
      * The longest time in which a replica on one of the node's other disks was not seen to apply.
      */
-    private Duration watch(ClusterNode node, Set<Integer> struckGroups)
+    private Duration watch(ClusterNode node, Set<Integer> otherGroups)
             throws IOException, InterruptedException {
         record Seen(String index, long sinceNanos) {}
         Credentials credentials = cluster.admin().credentials();
@@ -144,7 +146,7 @@ final class Pulse implements AutoCloseable {
             while (line.find()) {
                 anySeen = true;
                 int group = Integer.parseInt(line.group(1));
-                if (group >= cluster.firstGroupInUse() && !struckGroups.contains(group)) {
+                if (otherGroups.contains(group)) {
                     Seen fresh = new Seen(line.group(2), now);
                     Seen last = before.getOrDefault(group, fresh);
                     longest = Math.max(longest, now - last.sinceNanos());

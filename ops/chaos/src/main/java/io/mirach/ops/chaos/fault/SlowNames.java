@@ -34,6 +34,11 @@ final class SlowNames implements Fault {
     }
 
     @Override
+    public boolean suitsMoves() {
+        return true;
+    }
+
+    @Override
     public Optional<String> unavailable(Cluster cluster) {
         return cluster.network().cannotCut().or(() -> cluster.equipment().lacks(gear()));
     }

@@ -57,6 +57,11 @@ final class TakeOver implements Fault {
     }
 
     @Override
+    public boolean suitsMoves() {
+        return true;
+    }
+
+    @Override
     public String strike(Scene scene) throws InterruptedException {
         String what = change.make(scene.needed(RegistersWorkload.class).holders());
         // The fenced ones send, and their late copies arrive.

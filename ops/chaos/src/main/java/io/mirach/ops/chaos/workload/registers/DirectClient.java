@@ -44,7 +44,8 @@ import java.util.function.Supplier;
  * A client that holds the nodes to what the protocol promises, and not to what the ordinary client
  * happens to send: it asks replicas that may not lead for reads, sends a write that is not answered
  * at once to every replica, sends copies of writes long after they were acknowledged, and goes on
- * after it was fenced. Thread-safe; never blocks.
+ * after it was fenced. It asks a slot's former group until that answers WRONG_PG. Thread-safe;
+ * never blocks.
  */
 final class DirectClient {
     private static final long HEDGE_AFTER_MS = 100;
@@ -70,6 +71,8 @@ final class DirectClient {
     private final Map<PlacementGroupId, String> leaders = new ConcurrentHashMap<>();
     private final AtomicInteger recentLeaderChanges = new AtomicInteger();
     private final Set<ErrorCode> refusals = ConcurrentHashMap.newKeySet();
+    // The volume as of the last WRONG_PG.
+    private volatile Volume placed;
 
     /**
      * @param connections used by this client alone, closed by its owner
@@ -86,6 +89,7 @@ final class DirectClient {
         this.name = name;
         this.epoch = epoch;
         this.volume = volume;
+        this.placed = volume;
         this.image = image;
         this.connections = connections;
         this.history = history;
@@ -319,12 +323,14 @@ final class DirectClient {
         ErrorCode code = cause instanceof MirachException e ? e.code() : ErrorCode.INTERNAL;
         if (code.handling() == ErrorCode.Handling.FAIL) {
             refusals.add(code);
+        } else if (code == ErrorCode.WRONG_PG) {
+            image.get().volumes().find(volume.id()).ifPresent(now -> placed = now);
         }
         return code;
     }
 
     private PlacementGroupId groupOf(long block) {
-        return volume.placementGroupOfExtent(block / (volume.extentBytes() / Block.BYTES));
+        return placed.placementGroupOfExtent(block / (volume.extentBytes() / Block.BYTES));
     }
 
     private List<String> replicasOf(PlacementGroupId id) {
