@@ -122,6 +122,16 @@ expect() { # FACT COMMAND...: waits for it
     say "$1"
 }
 
+# --- moves ---
+
+has_moved() { # VOLUME
+    holds "volumes/$1/move" 'tojson, .state == "DONE"'
+}
+
+copies_were_equal() {
+    ! grep ' ERROR .* differ in block ' node-*.log || fail "a move's copy differed from its original"
+}
+
 # --- guests ---
 # A volume has 16 columns: the first 64 KiB of each MiB, the second, and so on. Pass N rewrites column N mod 16,
 # and so reaches all the volume's groups. Each block has its offset and its pass; the fill counts as pass 0.
@@ -144,7 +154,8 @@ pattern() { # VOLUME PASS
 }
 
 rewrite() { # VOLUME RATE: each pass reads what it will overwrite, and then what it wrote
-    local pass=0
+    local pass
+    pass=$(passes "$1")
     until [ -e stop ]; do
         pass=$((pass + 1))
         # shellcheck disable=SC2046 # they are words
@@ -164,7 +175,12 @@ start_guest() { # VOLUME MIB RATE [OPTION...]; volumes differ in their first let
     run_fio "$1" --name=fill --rw=write --size="$2m" --rate=24m --do_verify=0 --verify_pattern="$(pattern "$1" 0)"
     say "volume $1 is filled with $2 MiB"
     : >"$1.passes"
-    rewrite "$1" "$3" &
+    resume_guest "$1" "$3"
+}
+
+resume_guest() { # VOLUME RATE
+    rm -f stop
+    rewrite "$1" "$2" &
     guests+=($!)
 }
 
@@ -172,6 +188,7 @@ verify_all() {
     local guest volume last pass
     touch stop
     for guest in "${guests[@]}"; do wait "$guest"; done
+    guests=()
     for volume in "${!mib[@]}"; do
         last=$(passes "$volume")
         # shellcheck disable=SC2046 # they are words
