@@ -1,6 +1,8 @@
 package io.mirach.server;
 
+import io.mirach.admin.VerificationView;
 import io.mirach.model.LayerId;
+import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
 import io.mirach.model.VolumeId;
@@ -129,5 +131,27 @@ public final class TestRecords {
         return heartbeat.with(
                 new NodeHeartbeat.Run(
                         1, List.of(), false, List.of(), OptionalInt.empty(), Optional.of(report)));
+    }
+
+    public static VerificationView equalReplicas(PlacementGroup group) {
+        return new VerificationView(
+                group.id().value(),
+                1,
+                VerificationView.Verdict.EQUAL,
+                true,
+                group.replicaSet().replicas().stream()
+                        .map(
+                                r ->
+                                        new VerificationView.Result(
+                                                r.node(),
+                                                r.dataDir(),
+                                                VerificationView.State.DONE,
+                                                1,
+                                                1,
+                                                1,
+                                                1,
+                                                "",
+                                                ""))
+                        .toList());
     }
 }

@@ -56,6 +56,7 @@ public final class MoveDriver {
     private final NodeObservations seen;
     private final MoveNotes notes = new MoveNotes();
     private final MoveSteps steps;
+    private final MoveStarts starts;
 
     // The steps that are under way, or ended a moment ago, with the time when they may be taken
     // again.
@@ -67,7 +68,8 @@ public final class MoveDriver {
     public MoveDriver(MetaGroup meta, GroupOrders groups, NodeObservations seen) {
         this.meta = meta;
         this.seen = seen;
-        this.steps = new MoveSteps(meta, groups, notes);
+        this.starts = new MoveStarts(meta, groups, notes);
+        this.steps = new MoveSteps(meta, groups, notes, starts);
     }
 
     public MoveNotes notes() {
@@ -163,7 +165,7 @@ public final class MoveDriver {
     }
 
     private CompletableFuture<?> begin(ClusterImage image, RecoveryHold hold, SlotChoice choice) {
-        return steps.begin(
+        return starts.begin(
                         image,
                         choice,
                         root ->
@@ -175,7 +177,7 @@ public final class MoveDriver {
                                                         .containsKey(root.id())))
                 .thenAccept(
                         outcome -> {
-                            if (outcome == MoveSteps.Outcome.NO_SLOT_FITS) {
+                            if (outcome == MoveStarts.Outcome.NO_SLOT_FITS) {
                                 choice.root()
                                         .ifPresent(
                                                 root ->
@@ -185,11 +187,11 @@ public final class MoveDriver {
                                                                         + choice.target()));
                             }
                             // Each try of rebalancing reads the records of two whole groups.
-                            if (outcome != MoveSteps.Outcome.BEGUN && choice.root().isEmpty()) {
+                            if (outcome != MoveStarts.Outcome.BEGUN && choice.root().isEmpty()) {
                                 restsUntilNanos.put(
                                         choice.source(),
                                         Scheduler.nanoTime()
-                                                + (outcome == MoveSteps.Outcome.NOT_YET
+                                                + (outcome == MoveStarts.Outcome.NOT_YET
                                                         ? NOT_YET_NANOS
                                                         : SETTLED_NANOS));
                             }

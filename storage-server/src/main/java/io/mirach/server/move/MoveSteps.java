@@ -29,10 +29,8 @@ import io.mirach.server.move.MoveMessages.Address;
 import io.mirach.server.move.MoveMessages.Goal;
 import io.mirach.server.move.MoveMessages.Progress;
 import io.mirach.server.move.MoveMessages.Stage;
-import io.mirach.server.move.MoveMessages.Survey;
 import io.mirach.server.move.MoveMessages.Surveyed;
 import io.mirach.server.move.MoveMessages.Task;
-import io.mirach.server.placement.SlotChoice;
 import io.mirach.server.reconcile.VolumeOrders;
 import io.mirach.server.store.format.MoveCursor;
 import io.mirach.server.store.format.SlotState;
@@ -44,7 +42,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,8 +56,10 @@ final class MoveSteps {
     private final MetaGroup meta;
     private final GroupOrders groups;
     private final MoveNotes notes;
+    private final MoveStarts starts;
 
-    MoveSteps(MetaGroup meta, GroupOrders groups, MoveNotes notes) {
+    MoveSteps(MetaGroup meta, GroupOrders groups, MoveNotes notes, MoveStarts starts) {
+        this.starts = starts;
         this.meta = meta;
         this.groups = groups;
         this.notes = notes;
@@ -343,7 +342,7 @@ final class MoveSteps {
         CompletableFuture<Long> sourceIndex =
                 source.raftGroupId().equals(move.sourceRaftGroup())
                         ? CompletableFuture.completedFuture(Long.MAX_VALUE)
-                        : survey(image, move.source(), Optional.of(move.root()))
+                        : starts.survey(image, move.source(), Optional.of(move.root()))
                                 .thenApply(Surveyed::index);
         return sourceIndex
                 .thenCompose(
@@ -359,108 +358,24 @@ final class MoveSteps {
                                         new HeldVolumes.Query(
                                                 move.target(), move.root().value() - 1)))
                 .thenCompose(
-                        held -> {
-                            boolean hasOpened =
-                                    held.volumes().stream()
-                                            .anyMatch(
-                                                    entry ->
-                                                            entry.volume().equals(move.root())
-                                                                    && entry.slots()
-                                                                            .is(
-                                                                                    move.id(),
-                                                                                    SlotState.Phase
-                                                                                            .OPENED));
-                            return log(
-                                    new UnlessRecovered(
-                                            List.of(Address.of(image, move.target()).raftGroupId()),
-                                            MoveCommand.AdvanceMove.ending(
-                                                    move,
-                                                    Optional.of(
-                                                            hasOpened
-                                                                    ? move.target()
-                                                                    : move.source()))));
-                        });
+                        held ->
+                                log(
+                                        new UnlessRecovered(
+                                                List.of(
+                                                        Address.of(image, move.target())
+                                                                .raftGroupId()),
+                                                MoveCommand.AdvanceMove.ending(
+                                                        move,
+                                                        Optional.of(
+                                                                hasOpened(held, move)
+                                                                        ? move.target()
+                                                                        : move.source())))));
     }
 
-    enum Outcome {
-        BEGUN,
-        NOT_YET,
-        NO_SLOT_FITS
-    }
-
-    /** Asks both groups what they hold, and begins a move. */
-    CompletableFuture<Outcome> begin(
-            ClusterImage image, SlotChoice choice, Predicate<Volume> canMove) {
-        return survey(image, choice.source(), choice.root())
-                .thenCompose(
-                        source ->
-                                survey(image, choice.target(), choice.root())
-                                        .thenCompose(
-                                                target -> {
-                                                    boolean waits = false;
-                                                    for (SlotChoice.Family family :
-                                                            source.families()) {
-                                                        Volume root =
-                                                                meta.state()
-                                                                        .image()
-                                                                        .orElseThrow()
-                                                                        .volumes()
-                                                                        .get(family.root());
-                                                        long slots =
-                                                                root == null
-                                                                        ? 0
-                                                                        : choice.slots(
-                                                                                family,
-                                                                                SlotBits.in(
-                                                                                        root,
-                                                                                        choice
-                                                                                                .source()),
-                                                                                source.bytes(),
-                                                                                target.bytes(),
-                                                                                notes.arrivedBytes(
-                                                                                        choice
-                                                                                                .target()));
-                                                        if (root == null || slots == 0) {
-                                                            continue;
-                                                        }
-                                                        if (canMove.test(root)
-                                                                && !family.merging()
-                                                                && target.families().stream()
-                                                                        .noneMatch(
-                                                                                there ->
-                                                                                        there.root()
-                                                                                                        .equals(
-                                                                                                                root
-                                                                                                                        .id())
-                                                                                                && there
-                                                                                                        .merging())) {
-                                                            return log(new MoveCommand.BeginMove(
-                                                                            root.id(),
-                                                                            choice.source(),
-                                                                            choice.target(),
-                                                                            slots,
-                                                                            choice.reason(),
-                                                                            family.bytesIn(slots)))
-                                                                    .thenApply(
-                                                                            begun -> Outcome.BEGUN);
-                                                        }
-                                                        waits = true;
-                                                    }
-                                                    return CompletableFuture.completedFuture(
-                                                            waits
-                                                                    ? Outcome.NOT_YET
-                                                                    : Outcome.NO_SLOT_FITS);
-                                                }));
-    }
-
-    private CompletableFuture<Surveyed> survey(
-            ClusterImage image, PlacementGroupId group, Optional<VolumeId> root) {
-        return groups.call(
-                        group,
-                        Opcode.SURVEY_SLOTS,
-                        new Survey(Address.of(image, group), root),
-                        meta::leads)
-                .thenApply(body -> JsonBody.decode(body, Surveyed.class));
+    private static boolean hasOpened(HeldVolumes held, SlotMove move) {
+        return held.volumes().stream()
+                .filter(entry -> entry.volume().equals(move.root()))
+                .anyMatch(entry -> entry.slots().is(move.id(), SlotState.Phase.OPENED));
     }
 
     /** Removes a retired group from the map, if its own tables have nothing left either. */

@@ -2,7 +2,6 @@ package io.mirach.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.admin.VerificationView;
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutingConfig;
 import io.mirach.client.transport.EventLoops;
@@ -172,7 +171,9 @@ class ClusterAtRestTest {
                                 new ProofLedger(meta),
                                 () -> nanos()),
                         new Scrubs(
-                                (group, progress) -> CompletableFuture.completedFuture(well(group)),
+                                (group, progress) ->
+                                        CompletableFuture.completedFuture(
+                                                TestRecords.equalReplicas(group)),
                                 observations,
                                 meta::propose,
                                 Duration.ofDays(7),
@@ -210,28 +211,6 @@ class ClusterAtRestTest {
                     .join()
                     .release();
         }
-    }
-
-    private static VerificationView well(PlacementGroup group) {
-        return new VerificationView(
-                group.id().value(),
-                1,
-                VerificationView.Verdict.EQUAL,
-                true,
-                group.replicaSet().replicas().stream()
-                        .map(
-                                r ->
-                                        new VerificationView.Result(
-                                                r.node(),
-                                                r.dataDir(),
-                                                VerificationView.State.DONE,
-                                                1,
-                                                1,
-                                                1,
-                                                1,
-                                                "",
-                                                ""))
-                        .toList());
     }
 
     // ---- what nodes and the gateway say ----

@@ -35,6 +35,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
@@ -69,6 +70,30 @@ class ClientFailureTest extends ClientOnFakeCluster {
         // The old leader, and the one it named.
         assertThat(asked).hasValue(2);
         assertBlocks(64);
+    }
+
+    @Test
+    void aRequestStopsLookingForALeaderOfTheGroupThatItsSlotHasLeft() throws Exception {
+        CompletableFuture<Void> asked = new CompletableFuture<>();
+        cluster.hints = false;
+        cluster.leaders.put(FIRST_PG, FakeCluster.NODES);
+        cluster.fault =
+                (node, opcode, body, real) -> {
+                    if (opcode == Opcode.WRITE) {
+                        asked.complete(null);
+                    }
+                    return real.handle(Caller.anyone(""), body);
+                };
+        List<CompletableFuture<Void>> writes = writeBlocks(1);
+        asked.get();
+        assertThat(writes.get(0)).isNotDone();
+
+        List<PlacementGroupId> slots = new ArrayList<>(cluster.volume().slots());
+        slots.set(0, new PlacementGroupId(2));
+        var volumes = Map.of(FakeCluster.VOLUME_ID, cluster.volume().withSlots(slots));
+        cluster.change(old -> FakeCluster.with(old, volumes, old.access(), old.placementGroups()));
+        join(writes);
+        assertBlocks(1);
     }
 
     @Test
