@@ -191,15 +191,13 @@ final class SlotChanges {
                                         || each.slots().phase() == Phase.GONE)) {
             return ErrorCode.CONFLICT;
         }
-        family.forEach(
-                each -> put(each, each.slotBits(), SlotState.of(order.move(), Phase.SETTLED, 0)));
-        put(
-                root,
-                root.slotBits(),
+        SlotState begun =
                 SlotState.of(
                         order.move(),
                         order.isTarget() ? Phase.ARRIVING : Phase.LEAVING,
-                        order.movingBits()));
+                        order.movingBits());
+        family.forEach(each -> put(each, each.slotBits(), begun.ofClone()));
+        put(root, root.slotBits(), begun);
         if (order.isTarget()) {
             rewindWork(order.family());
         }

@@ -89,14 +89,7 @@ final class TableChanges {
                         .map(VolumeState::volume)
                         .filter(owner -> owner.slots().version() != 0)
                         // The order may be from before a cutover, or from after it.
-                        .map(
-                                owner ->
-                                        volume.withSlots(
-                                                owner.slotBits(),
-                                                SlotState.of(
-                                                        owner.slots().version(),
-                                                        SlotState.Phase.SETTLED,
-                                                        0)))
+                        .map(owner -> volume.withSlots(owner.slotBits(), owner.slots().ofClone()))
                         .orElse(volume),
                 parent);
         return ErrorCode.OK;

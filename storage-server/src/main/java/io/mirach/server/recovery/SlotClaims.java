@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** Says whose the slots of volumes are, by what the groups hold. Not thread-safe. */
 @NullMarked
-final class SlotClaims {
+public final class SlotClaims {
     /**
      * @param frozenBits those that the group has stopped serving for a move. It gets them back
      *     unless the target has opened
@@ -24,24 +24,19 @@ final class SlotClaims {
     private final Map<VolumeId, Map<PlacementGroupId, Claim>> claims = new HashMap<>();
 
     /** Parents come before their clones. */
-    void add(PlacementGroupId group, HeldVolumes.Entry entry) {
+    public void add(PlacementGroupId group, HeldVolumes.Entry entry) {
         SlotState slots = entry.slots();
         // Only the root of a family has its move's phase.
-        Claim parent =
-                entry.held()
-                        .origin()
-                        .map(origin -> of(origin.volume()).get(group))
-                        .orElse(new Claim(0, 0, 0));
-        long rank = 2 * slots.version() + (slots.phase() == SlotState.Phase.OPENED ? 1 : 0);
-        of(entry.volume())
-                .put(
-                        group,
-                        new Claim(
-                                entry.slotBits(),
-                                slots.phase() == SlotState.Phase.FROZEN
-                                        ? slots.movingBits()
-                                        : parent.frozenBits(),
-                                parent.rank() == rank + 1 ? parent.rank() : rank));
+        long frozenBits =
+                slots.phase() == SlotState.Phase.FROZEN
+                        ? slots.movingBits()
+                        : entry.held()
+                                .origin()
+                                .map(origin -> of(origin.volume()).get(group))
+                                .map(Claim::frozenBits)
+                                .orElse(0L);
+        long rank = 2 * slots.version() + (slots.isOfTarget() ? 1 : 0);
+        of(entry.volume()).put(group, new Claim(entry.slotBits(), frozenBits, rank));
     }
 
     private Map<PlacementGroupId, Claim> of(VolumeId volume) {
@@ -49,7 +44,7 @@ final class SlotClaims {
     }
 
     /** The slots of each group that holds the volume. No slot is in two. */
-    Map<PlacementGroupId, Long> slotBits(VolumeId volume) {
+    public Map<PlacementGroupId, Long> slotBits(VolumeId volume) {
         List<Map.Entry<PlacementGroupId, Claim>> bestFirst =
                 of(volume).entrySet().stream()
                         .sorted(Comparator.comparingLong(each -> -each.getValue().rank()))

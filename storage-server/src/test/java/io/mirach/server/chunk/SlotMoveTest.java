@@ -10,11 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.BlockRange;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.protocol.data.BlockStatusRequest;
+import io.mirach.server.recovery.SlotClaims;
 import io.mirach.server.store.StoreTampering;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.copy.ChangeJournal;
@@ -27,6 +29,7 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -275,6 +278,25 @@ class SlotMoveTest extends TwoGroups {
         assertThat(served.get()).containsExactly(0b001L, 0b100L);
         cutOver();
         assertThat(served.get()).containsExactly(0b001L, 0b110L);
+    }
+
+    @Test
+    void stocktakingGivesAClonesSlotToATargetThatIsAheadOfItsFrozenSource() {
+        inBoth(() -> Commands.seal(HEAD, SECOND, HEAD.value()));
+        begin();
+        inBoth(() -> opening(CLONE, CLONE_HEAD, Optional.of(HEAD.value()), 0));
+        cutOver();
+        ok(target, placing(0b110));
+
+        SlotClaims claims = new SlotClaims();
+        PlacementGroupId from = new PlacementGroupId(1);
+        PlacementGroupId to = new PlacementGroupId(2);
+        HeldVolumes.of(source.machine.tables(), 0)
+                .volumes()
+                .forEach(each -> claims.add(from, each));
+        HeldVolumes.of(target.machine.tables(), 0).volumes().forEach(each -> claims.add(to, each));
+        assertThat(Stream.of(VOLUME, CLONE).map(claims::slotBits))
+                .containsOnly(Map.of(from, 0b001L, to, 0b110L));
     }
 
     @Test

@@ -59,6 +59,16 @@ public record SlotState(
         return version == move && phase == expected;
     }
 
+    /** Whether this group was the target of the move that set the version. */
+    public boolean isOfTarget() {
+        return movingBits != 0 && phase != Phase.LEAVING && phase != Phase.FROZEN;
+    }
+
+    /** Keeps {@link #isOfTarget}, since a clone may outlast its root's phase, or be flattened. */
+    public SlotState ofClone() {
+        return of(version, Phase.SETTLED, isOfTarget() ? movingBits : 0);
+    }
+
     public SlotState in(Phase next) {
         return new SlotState(version, next, movingBits, since, until, cursor);
     }
