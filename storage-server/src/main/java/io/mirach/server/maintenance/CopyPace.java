@@ -101,6 +101,11 @@ public final class CopyPace {
         markNanos = nowNanos;
     }
 
+    /** Whether its rounds have failed to get shorter. */
+    public synchronized boolean hurries() {
+        return boost > 1;
+    }
+
     private void hurry() {
         // The first round may be the short rest of an earlier process's, and says little.
         if (boost == 1 || 10 * heldNanos > busyNanos) {

@@ -48,6 +48,7 @@ final class Arrival implements MoveJob.Work {
     private final PeerRoom peers;
     private final CopyPace pace;
     private final MoveSource source;
+    private final Yielding yielding = new Yielding(Scheduler.nanoTime());
     // The entry of the target at which the comparison ended, and when that was.
     private long comparedIndex = -1;
     private long comparedNanos;
@@ -186,7 +187,13 @@ final class Arrival implements MoveJob.Work {
 
     /** Guests wait for the last round, so neither the rate nor a full disk stops it. */
     private void awaitTurn(int bytes) {
-        job.pause(pace.taken(bytes, job.isDecided(), 0, Scheduler.nanoTime()));
+        long now = Scheduler.nanoTime();
+        long paced = pace.taken(bytes, job.isDecided(), 0, now);
+        job.pause(
+                job.isDecided() || pace.hurries() || comparedIndex >= 0
+                        ? paced
+                        : yielding.waitNanos(
+                                paced, job.group.clientBytes() + source.clientBytes(), now));
         while (true) {
             MirachException refusal = job.group.refusal(peers, bytes, job.isDecided()).orElse(null);
             if (refusal == null || job.isDecided()) {

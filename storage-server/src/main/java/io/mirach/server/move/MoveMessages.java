@@ -64,7 +64,7 @@ final class MoveMessages {
     enum Wanted {
         /** A {@link Listing}. */
         CHANGES,
-        /** A {@link MovePage}. */
+        /** The u64 of {@link MoveSource#clientBytes}, then a {@link MovePage}. */
         BLOCKS,
         /** Where it ends, and a {@link MovePage} without data. */
         CHECKSUMS,

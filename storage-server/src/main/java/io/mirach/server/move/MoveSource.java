@@ -25,6 +25,7 @@ final class MoveSource {
     private final Task task;
     private final Address at;
     private final LongSupplier brake;
+    private volatile long clientBytes;
 
     MoveSource(GroupOrders groups, Task task, LongSupplier brake) {
         this.groups = groups;
@@ -61,7 +62,17 @@ final class MoveSource {
     CompletableFuture<ByteBuf> page(List<Span> spans) {
         return spans.isEmpty()
                 ? CompletableFuture.completedFuture(emptyPage())
-                : read(Wanted.BLOCKS, 0, MoveCursor.START, spans);
+                : read(Wanted.BLOCKS, 0, MoveCursor.START, spans)
+                        .thenApply(
+                                body -> {
+                                    clientBytes = body.readLong();
+                                    return body;
+                                });
+    }
+
+    /** What clients had read and written in its leader's data dir at the last page. */
+    long clientBytes() {
+        return clientBytes;
     }
 
     private static ByteBuf emptyPage() {

@@ -135,7 +135,12 @@ public final class MoveWorker implements AutoCloseable {
                                                         json(
                                                                 blocks.changes(
                                                                         read.since(), read.from()));
-                                                case BLOCKS -> blocks.page(read.spans(), allocator);
+                                                case BLOCKS ->
+                                                        Unpooled.wrappedBuffer(
+                                                                Unpooled.copyLong(
+                                                                        group.clientBytes()),
+                                                                blocks.page(
+                                                                        read.spans(), allocator));
                                                 case CHECKSUMS ->
                                                         encode(blocks.checksums(read.from()));
                                                 case WINDOWS -> json(blocks.windows(read.from()));

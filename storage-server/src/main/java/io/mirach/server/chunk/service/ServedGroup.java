@@ -79,6 +79,11 @@ public final class ServedGroup {
         return dir.id();
     }
 
+    /** What clients have read and written in its data dir. */
+    public long clientBytes() {
+        return dir.traffic().bytes();
+    }
+
     ServedDir dir() {
         return dir;
     }
