@@ -2,7 +2,9 @@ package io.mirach.server.move;
 
 import java.util.concurrent.TimeUnit;
 
-/** Has a copy rest twice as long as it works, while clients use its disks. Not thread-safe. */
+/**
+ * Has a copy rest three times as long as it works, while clients use its disks. Not thread-safe.
+ */
 final class Yielding {
     // After a shorter rest, the pages that were under way would hardly be finished.
     private static final long MIN_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -23,7 +25,7 @@ final class Yielding {
      * @param clientBytes a count that changes with each request of a client
      */
     long waitNanos(long pacedNanos, long clientBytes, long nowNanos) {
-        owedNanos = Math.max(0, owedNanos + 2 * (nowNanos - resumedNanos) - pacedNanos);
+        owedNanos = Math.max(0, owedNanos + 3 * (nowNanos - resumedNanos) - pacedNanos);
         long wait = pacedNanos;
         if (owedNanos >= MIN_REST_NANOS) {
             if (seenBytes >= 0 && clientBytes != seenBytes) {

@@ -11,8 +11,8 @@ class YieldingTest {
     private static final int PAGES = 1000;
 
     @ParameterizedTest
-    @CsvSource({"0, 0, 1", "1, 0, 3", "1, 1, 3", "1, 5, 6", "0, 1, 2"})
-    void aCopyTakesAThirdOfTheTimeBesideClientsUnlessItsRateAllowsLess(
+    @CsvSource({"0, 0, 1", "1, 0, 4", "1, 1, 4", "1, 5, 6", "0, 1, 2"})
+    void aCopyTakesAQuarterOfTheTimeBesideClientsUnlessItsRateAllowsLess(
             int requests, int paced, double stretch) {
         long now = 0;
         Yielding yielding = new Yielding(now);
