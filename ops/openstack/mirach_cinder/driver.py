@@ -84,7 +84,7 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
         return None, False
 
     def _create(self, volume: objects.Volume, path: str, how: Json, source: str) -> None:
-        type_tags = {} if _is_cinders_own(volume) else _type_tags(volume.volume_type_id)
+        type_tags = _backup_tags(volume, volume.volume_type_id)
         body = {
             "name": volume.name,
             "sizeBytes": volume.size * units.Gi,
@@ -152,8 +152,7 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
             LOG.warning("%s does not move to pool %s; Cinder copies it if it may: %s", volume.name, pool, e.text)
             return False, None
         # A tag that an operator has set stays, unless a type names it.
-        type_tags = {} if _is_cinders_own(volume) else _type_tags(new_type.id)
-        labels = {"tags": type_tags, "untag": list(_type_tags(volume.volume_type_id))}
+        labels = {"tags": _backup_tags(volume, new_type.id), "untag": list(_type_tags(volume.volume_type_id))}
         self._set(volume, {"limits": limits, "labels": labels})
         # Else Cinder records the pool that the scheduler has chosen.
         update = {"host": host_in(volume, pool)}
@@ -294,6 +293,18 @@ def _is_cinders_own(volume: objects.Volume) -> bool:
         return True
     # A migration's target counts as temporary, but becomes the tenant's volume.
     return not volume.use_quota and not (volume.migration_status or "").startswith("target:")
+
+
+def _backup_tags(volume: objects.Volume, volume_type_id: Optional[str]) -> dict[str, str]:
+    """Return the tags that a volume gets from a type, and warn if its backups would lose their key."""
+    tags = {} if _is_cinders_own(volume) else _type_tags(volume_type_id)
+    if tags and volume.encryption_key_id:
+        LOG.warning(
+            "%s is encrypted, and its type has mirach:backup. Cinder deletes the key with the volume, which makes"
+            " those backups unreadable. Use Cinder's backups, which copy the key",
+            volume.name,
+        )
+    return tags
 
 
 def _type_tags(volume_type_id: Optional[str]) -> dict[str, str]:
