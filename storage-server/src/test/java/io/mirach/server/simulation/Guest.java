@@ -277,12 +277,14 @@ final class Guest {
         BooleanSupplier isGone =
                 () ->
                         cluster.map()
-                                .volumes()
-                                .find(volume.id())
-                                .filter(Volume::exists)
-                                .flatMap(now -> now.snapshot(open.id()))
-                                .filter(Snapshot::visible)
-                                .isEmpty();
+                                        .volumes()
+                                        .find(volume.id())
+                                        .filter(Volume::exists)
+                                        .flatMap(now -> now.snapshot(open.id()))
+                                        .filter(Snapshot::visible)
+                                        .isEmpty()
+                                || cluster.trashedAtNanos.getOrDefault(volume.id(), -1L)
+                                        >= attachedNanos;
         List<UUID> before = raftGroups();
         ByteBuf data = await(open.read(offset(first), count * Block.BYTES), isGone);
         List<Integer> written = new ArrayList<>();

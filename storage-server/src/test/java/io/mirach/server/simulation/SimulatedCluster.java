@@ -4,6 +4,7 @@ import io.mirach.admin.access.GrantRequest;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
+import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
@@ -58,6 +59,8 @@ final class SimulatedCluster implements FakeRaft.Observer {
     final Disks disks;
     final Mailbox mailbox;
     boolean hasGivenUpACopy;
+    // When each volume was last seen in the trash. A client may hear of that after the restore.
+    final Map<VolumeId, Long> trashedAtNanos = new HashMap<>();
     private final Tally tally;
     private int names;
     private final Map<String, CompletableFuture<Void>> awaited = new HashMap<>();
@@ -127,6 +130,10 @@ final class SimulatedCluster implements FakeRaft.Observer {
         if (machine instanceof MetadataStateMachine meta) {
             MetaState before = model.state();
             model.follow(meta.export().state(), meta.appliedPosition().index());
+            model.state().image().stream()
+                    .flatMap(map -> map.volumes().values().stream())
+                    .filter(volume -> volume.lifecycle().trashed().isPresent())
+                    .forEach(volume -> trashedAtNanos.put(volume.id(), world.now()));
             if (before.security().isPresent()) {
                 isolation.follow(
                         before,

@@ -4,6 +4,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Pool;
+import io.mirach.model.Replica;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
@@ -30,7 +31,7 @@ public final class HeardDisks {
     private record Out(long sinceNanos, boolean failed) {}
 
     /** What the target of a move held when the move was first seen. */
-    private record Begun(long version, long usedBytes) {}
+    private record Begun(long version, Replica target, long usedBytes) {}
 
     /**
      * A copy that did not fit.
@@ -221,6 +222,9 @@ public final class HeardDisks {
                     .move()
                     .map(move -> rooms.get(move.to().dataDir()))
                     .ifPresent(target -> watch(group, target, level));
+            if (hasFitted(group)) {
+                givenUp.remove(group.raftGroupId());
+            }
         }
         Map<UUID, Long> leastBytes = new HashMap<>();
         givenUp.forEach(
@@ -239,12 +243,23 @@ public final class HeardDisks {
                         nanoTime.getAsLong()));
     }
 
+    /** A move may finish although its target was full for a moment. */
+    private boolean hasFitted(PlacementGroup group) {
+        Begun last = begun.get(group.raftGroupId());
+        return last != null
+                && group.replicaSet().move().isEmpty()
+                && group.replicaSet().replicas().contains(last.target);
+    }
+
     /** Once a copy that did not fit is deleted, its disk would seem large enough again. */
     private void watch(PlacementGroup group, ClusterSight.Room target, int level) {
         Begun first =
                 begun.merge(
                         group.raftGroupId(),
-                        new Begun(group.replicaSet().version(), target.usedBytes()),
+                        new Begun(
+                                group.replicaSet().version(),
+                                group.replicaSet().move().orElseThrow().to(),
+                                target.usedBytes()),
                         (before, now) -> before.version >= now.version ? before : now);
         if (target.isOverfull(level)) {
             // The plan knows only the least reserve. A node adds its write buffers to that.

@@ -78,6 +78,28 @@ class CancelledRepairTest {
         assertThat(cluster.moves()).isEqualTo(3);
     }
 
+    @Test
+    void aCopyThatHasFittedAfterAllAsksForNoMoreSpace() {
+        freeBytes = groupBytes + RESERVE_BYTES + MIB;
+        versionsIn(1);
+        PlacementGroup moving =
+                cluster.image().placementGroups().values().stream()
+                        .filter(group -> group.replicaSet().move().isPresent())
+                        .findFirst()
+                        .orElseThrow();
+        assertThat(sight().disks().leastBytes()).containsKey(moving.raftGroupId());
+        cluster.log(
+                new GroupCommand.EndMove(
+                        Optional.of(moving.id()), moving.replicaSet().version(), true));
+        assertThat(sight().disks().leastBytes())
+                .isNotEmpty()
+                .doesNotContainKey(moving.raftGroupId());
+    }
+
+    private ClusterSight sight() {
+        return seen.sight(cluster.image(), REPLACE_AFTER_MS, 0, ClusterLevel.NEWEST);
+    }
+
     /** Each second, the nodes are heard, and moves are begun and cancelled as planned. */
     private long versionsIn(int seconds) {
         long before = cluster.image().version();
@@ -86,9 +108,7 @@ class CancelledRepairTest {
             cluster.image().nodes().values().stream()
                     .filter(node -> !node.name().equals(DEAD))
                     .forEach(this::hear);
-            ClusterSight sight =
-                    seen.sight(cluster.image(), REPLACE_AFTER_MS, 0, ClusterLevel.NEWEST);
-            PlacementDriver.plan(cluster.image(), sight).forEach(this::take);
+            PlacementDriver.plan(cluster.image(), sight()).forEach(this::take);
         }
         return cluster.image().version() - before;
     }
