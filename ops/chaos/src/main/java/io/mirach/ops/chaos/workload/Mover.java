@@ -16,6 +16,7 @@ import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.cluster.ZonedPool;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -110,9 +111,19 @@ public final class Mover implements AutoCloseable {
                 String before = lastPools.put(volume.name(), move.to());
                 finished += before == null || before.equals(move.to()) ? 0 : 1;
                 if (!ending) {
-                    String next = move.to().equals(SECOND) ? first : SECOND;
-                    moves.move(volume.name(), new MoveVolumeRequest(next, false, true));
+                    moveIfItFits(volume.name(), move.to().equals(SECOND) ? first : SECOND);
                 }
+            }
+        }
+    }
+
+    /** On full disks, the largest volume may have to stay. */
+    private void moveIfItFits(String volume, String pool) {
+        try {
+            moves.move(volume, new MoveVolumeRequest(pool, false, true));
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.NO_SPACE) {
+                throw e;
             }
         }
     }
