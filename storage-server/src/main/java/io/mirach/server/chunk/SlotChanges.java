@@ -149,7 +149,11 @@ final class SlotChanges {
             }
             if (known == null) {
                 known = record(order.volume()).orElseThrow();
-                put(known, order.slotBits(), SlotState.of(order.version(), Phase.SETTLED, 0));
+                // A late order may revive a deleted clone. If its parent has moved since, it keeps
+                // the parent's slots: a purge would spare others.
+                if (known.slots().version() <= order.version()) {
+                    put(known, order.slotBits(), SlotState.of(order.version(), Phase.SETTLED, 0));
+                }
             }
         }
         return ErrorCode.OK;

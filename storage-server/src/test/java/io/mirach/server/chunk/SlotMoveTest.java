@@ -2,6 +2,7 @@ package io.mirach.server.chunk;
 
 import static io.mirach.server.chunk.Commands.BLOCKS_PER_EXTENT;
 import static io.mirach.server.chunk.Commands.EPOCH;
+import static io.mirach.server.chunk.Commands.EXTENT_BYTES;
 import static io.mirach.server.chunk.Commands.HEAD;
 import static io.mirach.server.chunk.Commands.PG;
 import static io.mirach.server.chunk.Commands.VOLUME;
@@ -324,6 +325,32 @@ class SlotMoveTest extends TwoGroups {
         assertRefused(ErrorCode.WRONG_PG, () -> read(source, HEAD, BLOCK));
         assertThat(code(source, writing(source, BLOCK, 2, 2))).isEqualTo(ErrorCode.WRONG_PG);
         assertThat(code(source, beginning(false, 0b011))).isEqualTo(ErrorCode.STALE_MAP);
+        assertThat(
+                        SimulatedChunks.heldSlots(
+                                source.machine,
+                                source.machine.tables().volume(VOLUME).orElseThrow().volume()))
+                .isZero();
+    }
+
+    @Test
+    void aCloneThatALateOpeningRevivesDoesNotKeepSlotsFromThePurge() {
+        write(source, BLOCK, 1);
+        inBoth(() -> Commands.seal(HEAD, SECOND, HEAD.value()));
+        begin();
+        cutOver();
+        GroupOrder opening =
+                new GroupOrder.OpenVolume(
+                        PG,
+                        CLONE,
+                        EXTENT_BYTES,
+                        1L << 40,
+                        List.of(0, 1),
+                        CLONE_HEAD,
+                        Optional.of(HEAD.value()),
+                        Optional.empty());
+        ok(source, order(new SlotOrder.OpenWhole(PG, CLONE, MOVE - 1, 0b011, List.of(opening))));
+        ok(source, placing(0b001), purging(HEAD));
+
         assertThat(
                         SimulatedChunks.heldSlots(
                                 source.machine,
