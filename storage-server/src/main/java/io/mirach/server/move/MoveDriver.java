@@ -127,6 +127,11 @@ public final class MoveDriver {
         restsUntilNanos.values().removeIf(untilNanos -> now - untilNanos >= 0);
         RecoveryHold hold = RecoveryHold.of(state);
         SlotPlan plan = new SlotPlan(state, sight, root -> canMove(state, hold, root));
+        for (SlotMove move : plan.overfilling()) {
+            take(
+                    "cancel move " + move.id(),
+                    () -> steps.cancel(move, "a disk of " + move.target() + " is nearly full"));
+        }
         List<SlotChoice> choices = plan.choices(restsUntilNanos::containsKey);
         if (!choices.isEmpty()) {
             Set<String> overBudget = seen.disks().snapshotBudget(image).nodesFrom(100).keySet();

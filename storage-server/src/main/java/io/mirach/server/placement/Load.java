@@ -33,6 +33,7 @@ final class Load {
     // Disks are never quite level, and one that was filled to the limit must fit an equal one.
     private static final double REPLACED_FILL = 0.88;
     private static final double EQUAL_FILL = 0.01;
+    private static final long MOVE_MARGIN_BYTES = 256 << 20;
 
     /** A node that takes replicas. */
     static final class Host {
@@ -88,6 +89,13 @@ final class Load {
 
         boolean isOf(Pool pool) {
             return room.deviceClass().equals(pool.deviceClass());
+        }
+
+        /** Guests write while slots arrive, so a move stays a margin below what the disk holds. */
+        private long spaceToGrow() {
+            long capacity = room.capacityBytes();
+            return FreeSpace.maxLiveBytes(capacity - Math.min(MOVE_MARGIN_BYTES, capacity / 32))
+                    - (long) (fill(fileSystem.bytesOnTheirWay) * capacity);
         }
 
         /** Live data and other programs' files, as a part of its file system. */
@@ -287,24 +295,24 @@ final class Load {
                 || (mustLeave && (fill < REPLACED_FILL || fill < leastFill(group) + EQUAL_FILL));
     }
 
-    /** How much more a group can take, on all of its disks. */
+    /** How much more a group can take by a move of slots, on all of its disks. */
     long spaceToGrow(Weighed group) {
         return group.replicas.stream()
                 .mapToLong(
                         member ->
                                 dir(member)
                                         .filter(dir -> !dir.room.low())
-                                        .map(
-                                                dir ->
-                                                        (long)
-                                                                ((PLACED_FILL
-                                                                                - dir.fill(
-                                                                                        dir.fileSystem
-                                                                                                .bytesOnTheirWay))
-                                                                        * dir.room.capacityBytes()))
+                                        .map(Dir::spaceToGrow)
                                         .orElse(0L))
                 .min()
                 .orElse(0);
+    }
+
+    /** Whether a disk of the group is fuller than any plan makes one. */
+    boolean isOverfilled(Weighed group) {
+        return group.replicas.stream()
+                .flatMap(member -> dir(member).stream())
+                .anyMatch(dir -> dir.fill(0) > REPLACED_FILL);
     }
 
     long smallestDisk(Weighed group) {

@@ -150,6 +150,21 @@ public final class SlotPlan {
         return choices;
     }
 
+    /** The moves that must give their space back, since guests have filled a disk of the target. */
+    public List<SlotMove> overfilling() {
+        return moves.underWay().values().stream()
+                .filter(move -> move.phase().canBeCancelled())
+                .filter(
+                        move ->
+                                load.groups.stream()
+                                        .skip(1)
+                                        .anyMatch(
+                                                group ->
+                                                        id(group).equals(move.target())
+                                                                && load.isOverfilled(group)))
+                .toList();
+    }
+
     private void choose(
             SlotMove.Reason reason,
             Load.Weighed source,

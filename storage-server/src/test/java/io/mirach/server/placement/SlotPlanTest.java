@@ -200,6 +200,41 @@ class SlotPlanTest {
     }
 
     @Test
+    void aMoveGivesWayBeforeGuestsFindItsTargetFull() {
+        Volume volume = cluster.image().volumes().get(new VolumeId(1));
+        PlacementGroupId source = volume.slots().get(0);
+        cluster.log(
+                new MoveCommand.BeginMove(
+                        volume.id(),
+                        source,
+                        volume.slots().get(1),
+                        SlotBits.in(volume, source),
+                        SlotMove.Reason.REBALANCE,
+                        0));
+
+        fill(TIB / 100 * 86);
+        assertThat(plan().overfilling()).isEmpty();
+        fill(TIB / 100 * 89);
+        assertThat(plan().overfilling()).extracting(SlotMove::root).containsExactly(volume.id());
+    }
+
+    @Test
+    void aMoveLeavesGuestsSomeOfWhatItsTargetHolds() {
+        cluster.setPool("other", 3, Pool.Domain.NODE);
+        cluster.settle();
+        cluster.log(new MoveCommand.ChangePool(new VolumeId(1), "other", false, false, 0, 0));
+        long holds = FreeSpace.maxLiveBytes(TIB);
+
+        fill(holds - (512 << 20));
+        assertThat(plan().choices(group -> false))
+                .singleElement()
+                .extracting(SlotChoice::spaceBytes)
+                .matches(bytes -> bytes < 300 << 20);
+        fill(holds - (128 << 20));
+        assertThat(plan().choices(group -> false)).isEmpty();
+    }
+
+    @Test
     void thePauseOfRebalancingAndRepairsHoldMovesBack() {
         grow();
         cluster.settle();
