@@ -43,6 +43,7 @@
     <junit.version>5.13.4</junit.version>
     <aws.version>2.59.7</aws.version>
     <zstd.version>1.5.7-28</zstd.version>
+    <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>2.23.0</jackson.version>
     <!-- Programs that use the client library may set Jackson's version back to this one. -->
@@ -75,6 +76,7 @@
 
     <native.os>linux</native.os>
     <native.arch>x86_64</native.arch>
+    <native.other.arch>aarch_64</native.other.arch>
 
     <!-- Part of every module's tests: a leaked buffer fails them, and in CI so does a skip. -->
     <mirach.testing>${maven.multiModuleProjectDirectory}/ops/testing/src/test</mirach.testing>
@@ -691,6 +693,7 @@
       </activation>
       <properties>
         <native.arch>aarch_64</native.arch>
+        <native.other.arch>x86_64</native.other.arch>
       </properties>
     </profile>
     <profile>

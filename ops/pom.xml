@@ -306,6 +306,11 @@
                   <patternset includes="linux/*/*.so"/>
                   <regexpmapper from="^linux/([^/]+)/" to="libzstd-jni-\1.so"/>
                 </unzip>
+                <unzip dest="${mirach.home}/lib/native">
+                  <fileset dir="${mirach.home}/lib" includes="AmazonCorrettoCryptoProvider-*-linux-${native.arch}.jar"/>
+                  <patternset includes="**/*.so"/>
+                  <mapper type="flatten"/>
+                </unzip>
               </target>
             </configuration>
           </execution>

@@ -81,6 +81,21 @@
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>url-connection-client</artifactId>
     </dependency>
+    <!-- Both have their library under one name, so this machine's comes first. -->
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto-crypto.version}</version>
+      <classifier>linux-${native.arch}</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto-crypto.version}</version>
+      <classifier>linux-${native.other.arch}</classifier>
+      <scope>runtime</scope>
+    </dependency>
     <!-- Both have the same classes, and the library for one processor. -->
     <dependency>
       <groupId>com.github.luben</groupId>

@@ -29,7 +29,7 @@ final class TrimJars {
         for (Path jar : jars) {
             String name = jar.getFileName().toString();
             boolean foreign =
-                    name.matches("netty-.*-linux-.*")
+                    name.matches("(netty|AmazonCorretto).*-linux-.*")
                             && !name.endsWith(architecture + ".jar");
             foreign |=
                     name.startsWith("zstd-jni-")
@@ -70,7 +70,7 @@ final class TrimJars {
         if (entry.matches(".*\\.(dll|jnilib|a)")) {
             return false;
         }
-        // RocksDB's, zstd's and JNA's lie in lib/native, from where they are loaded.
+        // The others lie in lib/native, from where they are loaded.
         return !entry.endsWith(".so") || entry.endsWith("_" + architecture + ".so");
     }
 }

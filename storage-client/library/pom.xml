@@ -33,6 +33,14 @@
       <groupId>org.pcollections</groupId>
       <artifactId>pcollections</artifactId>
     </dependency>
+    <!-- Only encrypted volumes need it: the JDK has no XTS. -->
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto-crypto.version}</version>
+      <classifier>linux-${native.arch}</classifier>
+      <optional>true</optional>
+    </dependency>
     <!-- Native code is optional: without it, the library uses the JDK's sockets and TLS. -->
     <dependency>
       <groupId>io.netty</groupId>

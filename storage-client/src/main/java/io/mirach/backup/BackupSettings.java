@@ -108,7 +108,8 @@ public final class BackupSettings {
         }
         Optional<KeyHolder> files = path("backups.keys", content.keys()).map(KeyFiles::new);
         Optional<KeyHolder> transit =
-                Optional.ofNullable(content.transit()).map(BackupSettings::transit);
+                Optional.ofNullable(content.transit())
+                        .map(written -> transit("backups.transit", written));
         return new BackupSettings(
                 name ->
                         Optional.ofNullable(stores.get(name))
@@ -171,15 +172,20 @@ public final class BackupSettings {
         return endpoint -> proxy;
     }
 
-    private static KeyHolder transit(Transit written) {
-        Path token = requiredPath("backups.transit.token-file", written.tokenFile());
+    /**
+     * Fails as {@link #of} does.
+     *
+     * @param section of the configuration file, for messages
+     */
+    public static KeyHolder transit(String section, Transit written) {
+        Path token = requiredPath(section + ".token-file", written.tokenFile());
         return new TransitKeys(
                 new TransitService(
-                        ConfigFile.required("backups.transit.address", written.address()),
+                        ConfigFile.required(section + ".address", written.address()),
                         Objects.requireNonNullElse(written.mount(), TransitKeys.KIND),
                         Optional.ofNullable(written.namespace()),
                         new TokenFile(token)::read,
-                        path("backups.transit.ca", written.ca()).map(BackupSettings::trust)));
+                        path(section + ".ca", written.ca()).map(BackupSettings::trust)));
     }
 
     private static Path requiredPath(String key, @Nullable String text) {
@@ -223,7 +229,8 @@ public final class BackupSettings {
                 () -> transitOf(env));
     }
 
-    private static KeyHolder transitOf(Map<String, String> env) {
+    /** From the variables of Vault's own tools. */
+    public static TransitKeys transitOf(Map<String, String> env) {
         Optional<String> address = variable(env, "VAULT_ADDR");
         Optional<String> token = variable(env, "VAULT_TOKEN");
         if (address.isEmpty() || token.isEmpty()) {

@@ -264,7 +264,8 @@ final class GatewayExports implements ExportCatalog {
                 volume.sizeBytes(),
                 readOnly,
                 readOnly ? "Mirach volume, read-only" : "Mirach volume",
-                List.of());
+                List.of(),
+                ExportDescription.minBlockBytesOf(volume));
     }
 
     private ExportDescription describeWithBitmaps(ClusterImage image, Volume volume) {

@@ -11,6 +11,7 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.nvme.Subsystem;
 import io.mirach.nvme.SubsystemCatalog;
+import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.cluster.GatewayRun;
 import io.mirach.protocol.cluster.MapScope;
 import java.time.Duration;
@@ -36,6 +37,7 @@ final class ServedHosts implements SubsystemCatalog {
     private static final Logger LOG = LoggerFactory.getLogger(ServedHosts.class);
     private static final long DEAF_NANOS = Duration.ofSeconds(15).toNanos();
     private static final long REFRESH_TIMEOUT_SECONDS = 5;
+    private static final long KEY_PAUSE_NANOS = Duration.ofSeconds(2).toNanos();
 
     private record Fetched(Optional<Long> version, CompletableFuture<HostSecrets> answer) {}
 
@@ -114,7 +116,7 @@ final class ServedHosts implements SubsystemCatalog {
                         gateway),
                 order,
                 volume.sizeBytes(),
-                new OrderInCluster(order));
+                new OrderInCluster(order, volume));
     }
 
     private void withdraw(Subsystem subsystem, ClusterImage image) {
@@ -129,8 +131,36 @@ final class ServedHosts implements SubsystemCatalog {
         // Only for what never changes: volume, host and subsystem.
         private final HostOrder order;
 
-        OrderInCluster(HostOrder order) {
+        // Likewise only for its key.
+        private final Volume keyed;
+        // Guarded by the subsystem.
+        private CompletableFuture<Void> key = CompletableFuture.completedFuture(null);
+        private long keyAskedNanos;
+
+        OrderInCluster(HostOrder order, Volume volume) {
             this.order = order;
+            this.keyed = volume;
+        }
+
+        /** A path that stands by fetches the key too, so a failover needs no key service. */
+        @Override
+        public boolean hasKey() {
+            boolean failed = key.isCompletedExceptionally();
+            if (key.isDone() && (!failed || nanoTime() - keyAskedNanos > KEY_PAUSE_NANOS)) {
+                keyAskedNanos = nanoTime();
+                key =
+                        client.fetchKey(keyed)
+                                .whenComplete(
+                                        (fetched, failure) -> {
+                                            if (failure != null && !failed) {
+                                                LOG.warn(
+                                                        "the path to {} waits for its key: {}",
+                                                        keyed.name(),
+                                                        FutureFailure.named(failure).toString());
+                                            }
+                                        });
+            }
+            return key.isDone() && !key.isCompletedExceptionally();
         }
 
         private VolumeAccess access() {

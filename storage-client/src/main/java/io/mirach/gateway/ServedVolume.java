@@ -31,6 +31,7 @@ final class ServedVolume {
     private final GatewayMetrics metrics;
     private final VolumeId id;
     private final String name;
+    private final int minBlockBytes;
 
     /** Sessions that use the volume. */
     private final Set<NbdExport> holds = new HashSet<>();
@@ -64,6 +65,7 @@ final class ServedVolume {
         this.metrics = metrics;
         this.id = volume.id();
         this.name = volume.name();
+        this.minBlockBytes = ExportDescription.minBlockBytesOf(volume);
     }
 
     String name() {
@@ -192,7 +194,8 @@ final class ServedVolume {
                                 volume.sizeBytes(),
                                 volume.readOnly(),
                                 description(volume),
-                                List.of()),
+                                List.of(),
+                                minBlockBytes),
                         presence -> metrics.measured(writeOrder.connect(volume, presence)),
                         this::left);
         holds.add(hold);

@@ -9,6 +9,7 @@ import io.mirach.model.Volume;
 import io.mirach.nbd.ExportDescription;
 import io.mirach.nbd.ExportDescription.DirtyBitmap;
 import io.mirach.nbd.NbdExport;
+import io.mirach.nbd.NbdProtocol;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
@@ -84,7 +85,8 @@ final class SnapshotExports {
                 snapshot.sizeBytes(),
                 true,
                 "snapshot of a Mirach volume",
-                List.of());
+                List.of(),
+                NbdProtocol.MIN_BLOCK_BYTES);
     }
 
     /** The snapshots of a volume that clients can have the changes since, the oldest first. */

@@ -1,5 +1,7 @@
 package io.mirach.nbd;
 
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
@@ -11,9 +13,15 @@ import java.util.Objects;
  * @param text for people; may be empty
  * @param bitmaps what clients can ask for the changes since, in the order shown; empty unless they
  *     were asked for
+ * @param minBlockBytes to which writes must be aligned
  */
 public record ExportDescription(
-        String name, long sizeBytes, boolean readOnly, String text, List<DirtyBitmap> bitmaps) {
+        String name,
+        long sizeBytes,
+        boolean readOnly,
+        String text,
+        List<DirtyBitmap> bitmaps,
+        int minBlockBytes) {
     /**
      * The blocks that differ from a snapshot, under the name that clients select.
      *
@@ -38,9 +46,15 @@ public record ExportDescription(
         }
     }
 
+    public static int minBlockBytesOf(Volume volume) {
+        return VolumeKey.of(volume).isPresent()
+                ? VolumeKey.SECTOR_BYTES
+                : NbdProtocol.MIN_BLOCK_BYTES;
+    }
+
     /** The same export, with what it can be compared with. */
     public ExportDescription comparableWith(List<DirtyBitmap> snapshots) {
-        return new ExportDescription(name, sizeBytes, readOnly, text, snapshots);
+        return new ExportDescription(name, sizeBytes, readOnly, text, snapshots, minBlockBytes);
     }
 
     /** The transmission flags, which depend on what was agreed. */

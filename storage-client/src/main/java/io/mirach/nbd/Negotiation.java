@@ -373,7 +373,8 @@ final class Negotiation implements Phase {
                 case NbdProtocol.INFO_NAME -> replies.infoText(option, infoType, export.name());
                 case NbdProtocol.INFO_DESCRIPTION ->
                         replies.infoText(option, infoType, export.text());
-                case NbdProtocol.INFO_BLOCK_SIZE -> replies.infoBlockSize(option);
+                case NbdProtocol.INFO_BLOCK_SIZE ->
+                        replies.infoBlockSize(option, export.minBlockBytes());
                 default -> {
                     // Unknown ones are to be ignored, and INFO_EXPORT has been sent.
                 }

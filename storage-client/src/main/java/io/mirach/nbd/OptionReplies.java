@@ -71,10 +71,10 @@ final class OptionReplies {
         ctx.write(reply);
     }
 
-    void infoBlockSize(int option) {
+    void infoBlockSize(int option, int minBlockBytes) {
         ctx.write(
                 info(option, NbdProtocol.INFO_BLOCK_SIZE, 12)
-                        .writeInt(NbdProtocol.MIN_BLOCK_BYTES)
+                        .writeInt(minBlockBytes)
                         .writeInt(NbdProtocol.PREFERRED_BLOCK_BYTES)
                         .writeInt(NbdProtocol.MAX_PAYLOAD_BYTES));
     }

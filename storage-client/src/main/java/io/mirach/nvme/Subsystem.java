@@ -41,6 +41,9 @@ public final class Subsystem {
 
         boolean hearsLeader();
 
+        /** False until this gateway has the data key of an encrypted volume. */
+        boolean hasKey();
+
         /** The path has another state, or its host has come or gone. */
         void changed();
 
@@ -149,7 +152,10 @@ public final class Subsystem {
         if (volume != null) {
             enter(hears ? PathState.OPTIMIZED : PathState.NON_OPTIMIZED);
         } else {
-            enter(hears && !rests ? PathState.NON_OPTIMIZED : PathState.INACCESSIBLE);
+            enter(
+                    cluster.hasKey() && hears && !rests
+                            ? PathState.NON_OPTIMIZED
+                            : PathState.INACCESSIBLE);
             boolean wanted = (active != null && active.holdsIo()) || cluster.isDue();
             if (wanted && state == PathState.NON_OPTIMIZED) {
                 takeOver();

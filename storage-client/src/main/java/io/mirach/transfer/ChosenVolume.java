@@ -2,7 +2,9 @@ package io.mirach.transfer;
 
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.SnapshotView;
+import io.mirach.admin.VolumeView;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.List;
@@ -14,11 +16,21 @@ import java.util.Optional;
  * @param admin to which {@code name} means this volume
  * @param snapshots as of that moment
  */
-record ChosenVolume(AdminClient admin, VolumeId id, String name, List<SnapshotView> snapshots) {
+record ChosenVolume(
+        AdminClient admin,
+        VolumeId id,
+        String name,
+        List<SnapshotView> snapshots,
+        boolean encrypted) {
     static ChosenVolume lookUp(AdminClient cluster, String name) {
         AdminClient admin = cluster.forOneTask();
-        VolumeId id = new VolumeId(admin.volume(name).id());
-        return new ChosenVolume(admin, id, name, admin.snapshots(name));
+        VolumeView view = admin.volume(name);
+        return new ChosenVolume(
+                admin,
+                new VolumeId(view.id()),
+                name,
+                admin.snapshots(name),
+                VolumeKey.of(view.options()).isPresent());
     }
 
     Optional<SnapshotView> find(String snapshot) {

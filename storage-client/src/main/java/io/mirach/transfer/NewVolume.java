@@ -7,6 +7,7 @@ import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
@@ -34,19 +35,22 @@ final class NewVolume {
     private final Supervisor supervisor;
     private final String name;
     private final long sizeBytes;
+    private final String project;
     private final String mark = UUID.randomUUID().toString();
     private boolean mayBeThere;
     private boolean answered;
 
-    NewVolume(AdminClient admin, Supervisor supervisor, String name, long sizeBytes) {
+    NewVolume(
+            AdminClient admin, Supervisor supervisor, String name, long sizeBytes, String project) {
         this.admin = admin.forOneTask();
         this.supervisor = supervisor;
         this.name = name;
         this.sizeBytes = sizeBytes;
+        this.project = project;
     }
 
     CreateVolumeRequest request(Optional<String> pool) {
-        VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, Map.of(TAG, mark));
+        VolumeLabels labels = new VolumeLabels(project, Map.of(TAG, mark));
         return new CreateVolumeRequest(
                 name, sizeBytes, 0, labels, Optional.empty(), pool, VolumeOptions.Change.NONE);
     }
@@ -79,7 +83,12 @@ final class NewVolume {
                     ErrorCode.TIMEOUT,
                     "volume " + name + " was not ready in " + CREATE_LIMIT.toSeconds() + " s");
         }
-        return new ChosenVolume(admin, new VolumeId(made.id()), name, List.of());
+        return new ChosenVolume(
+                admin,
+                new VolumeId(made.id()),
+                name,
+                List.of(),
+                VolumeKey.of(made.options()).isPresent());
     }
 
     /** It is whole. */

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.client.VolumeIo;
 import io.mirach.client.transport.EventLoops;
+import io.mirach.model.VolumeKey;
 import io.mirach.nbd.ExportCatalog;
 import io.mirach.nbd.ExportDescription;
 import io.mirach.nbd.NbdAddress;
@@ -323,7 +324,8 @@ final class QemuImg {
                     volume.sizeBytes(),
                     volume.readOnly(),
                     "Mirach volume",
-                    List.of());
+                    List.of(),
+                    VolumeKey.SECTOR_BYTES);
         }
 
         @Override

@@ -4,6 +4,7 @@ import static io.mirach.transfer.VolumeConnection.get;
 
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Block;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
@@ -121,7 +122,12 @@ final class RawImage {
             }
             // A copy: the next step is read to the same place, and a short write must not keep a
             // long step in memory.
-            ByteBuf data = Unpooled.copiedBuffer(step, from, length);
+            // An image may end within a sector, and an encrypted volume takes only whole ones.
+            int padding = -length & (VolumeKey.SECTOR_BYTES - 1);
+            ByteBuf data =
+                    Unpooled.buffer(length + padding)
+                            .writeBytes(step, from, length)
+                            .writeZero(padding);
             writes.add(new Write(volume.write(offset, data), length));
             bytesInFlight += length;
         }

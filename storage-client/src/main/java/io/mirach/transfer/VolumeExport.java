@@ -26,13 +26,15 @@ public final class VolumeExport {
      * @param format by default the file's name decides
      * @param from only what changed since this snapshot
      * @param force whether to replace what is there
+     * @param unencrypted whether an encrypted volume may be written as plaintext
      */
     public record Order(
             String name,
             String file,
             Optional<String> format,
             Optional<String> from,
-            boolean force) {
+            boolean force,
+            boolean unencrypted) {
         public boolean toStandardOutput() {
             return ExportTarget.isStandardOutput(file);
         }
@@ -207,6 +209,14 @@ public final class VolumeExport {
     private VolumeConnection connect() throws InterruptedException {
         ChosenVolume volume =
                 ChosenVolume.lookUp(cluster.get(), snapshot.map(SnapshotName::volume).orElse(name));
+        if (volume.encrypted() && !order.unencrypted()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "volume "
+                                    + volume.name()
+                                    + " is encrypted, and the export would not be")
+                    .withRemedy("add --unencrypted, and protect the file yourself");
+        }
         try {
             return snapshot.isPresent()
                     ? VolumeConnection.ofSnapshot(volume, volume.require(snapshot.get().name()))

@@ -8,6 +8,7 @@ import io.mirach.config.WrittenSize;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -31,6 +32,7 @@ public final class VolumeImport {
      * @param sizeBytes of the volume; by default that of the disk in the file
      * @param format by default the file's name decides
      * @param pool of a new volume
+     * @param project likewise
      */
     public record Order(
             String file,
@@ -38,6 +40,7 @@ public final class VolumeImport {
             Optional<Long> sizeBytes,
             Optional<String> format,
             Optional<String> pool,
+            Optional<String> project,
             boolean dryRun) {}
 
     private final Order order;
@@ -329,6 +332,13 @@ public final class VolumeImport {
                             "volume " + name + " lies in another pool, and stays there")
                     .withRemedy("leave --pool out");
         }
+        if (order.project().isPresent()
+                && !order.project().get().equals(cluster.get().volume(name).labels().project())) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "volume " + name + " is in another project, and stays there")
+                    .withRemedy("leave --project out");
+        }
         BackupTarget target = target(ChosenVolume.lookUp(cluster.get(), name));
         String from = header.base().get().snapshot();
         if (order.dryRun()) {
@@ -356,7 +366,13 @@ public final class VolumeImport {
 
     private String into(long sizeBytes, Filling filling) throws IOException, InterruptedException {
         checkSize(sizeBytes);
-        NewVolume volume = new NewVolume(cluster.get(), supervisor, name, sizeBytes);
+        NewVolume volume =
+                new NewVolume(
+                        cluster.get(),
+                        supervisor,
+                        name,
+                        sizeBytes,
+                        order.project().orElse(VolumeLabels.DEFAULT_PROJECT));
         if (order.dryRun()) {
             AdminCall creation = VolumeAdminCalls.create(volume.request(order.pool()));
             if (!cluster.get().calls().dryRun(List.of(creation))) {

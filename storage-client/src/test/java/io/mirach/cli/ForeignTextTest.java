@@ -79,6 +79,7 @@ class ForeignTextTest extends CliOnFakeServer {
                                             false,
                                             0,
                                             ClusterLevel.TOLD,
+                                            Optional.empty(),
                                             Optional.empty()))
                     .hasMessageContaining("at most");
         }

@@ -56,7 +56,8 @@ public final class FixedCatalog implements ExportCatalog {
                 volume.sizeBytes(),
                 volume.readOnly(),
                 "a volume in memory",
-                bitmaps);
+                bitmaps,
+                1);
     }
 
     /** What every volume can be compared with from now on. */

@@ -83,7 +83,7 @@ class HandshakeLimitsTest {
                             .mapToObj(
                                     i ->
                                             new ExportDescription(
-                                                    "volume-" + i, 4096, false, "", List.of()))
+                                                    "volume-" + i, 4096, false, "", List.of(), 1))
                             .iterator());
         }
 

@@ -62,6 +62,7 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
     final ConcurrentLinkedQueue<CompletableFuture<VolumeIo>> takeovers =
             new ConcurrentLinkedQueue<>();
     volatile boolean hearsLeader = true;
+    volatile boolean hasKey = true;
     volatile boolean due;
     final List<Subsystem> others = new CopyOnWriteArrayList<>();
     final Map<Long, HostSecrets> secretsByVersion = new ConcurrentHashMap<>();
@@ -182,6 +183,11 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
     @Override
     public boolean isDue() {
         return due;
+    }
+
+    @Override
+    public boolean hasKey() {
+        return hasKey;
     }
 
     @Override

@@ -138,6 +138,19 @@ class TakeoverTest {
     }
 
     @Test
+    void aPathWithoutTheDataKeyIsInaccessibleAndFencesNobody() {
+        target.hasKey = false;
+        target.due = true;
+        target.subsystem.look();
+        assertThat(target.subsystem.state()).isEqualTo(INACCESSIBLE);
+        assertThat(target.takeovers).isEmpty();
+
+        target.hasKey = true;
+        target.subsystem.look();
+        assertThat(target.takeovers).hasSize(1);
+    }
+
+    @Test
     void withoutTheLeaderAHolderServesOnAndAnotherIsInaccessible() {
         target.hearsLeader = false;
         target.subsystem.look();

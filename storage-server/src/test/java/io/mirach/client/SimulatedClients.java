@@ -20,7 +20,11 @@ public final class SimulatedClients {
      * @param map what the nodes would tell a client by HTTP
      */
     public static CompletableFuture<MirachClient> connect(
-            String name, Network network, SimulatedThread loop, Supplier<ClusterImage> map) {
+            Caller caller, Network network, SimulatedThread loop, Supplier<ClusterImage> map) {
+        String name =
+                caller.role().isUser()
+                        ? Caller.holder(caller.name(), caller.digest())
+                        : caller.address();
         ClientNetwork simulated =
                 new ClientNetwork() {
                     @Override
@@ -34,7 +38,7 @@ public final class SimulatedClients {
                             MirachClientConfig config,
                             EventLoops loops,
                             Supplier<Optional<UUID>> clusterId) {
-                        return network.connect(loop, Caller.anyone(name), Optional.empty());
+                        return network.connect(loop, caller, Optional.empty());
                     }
                 };
         MirachClientConfig config =

@@ -101,6 +101,7 @@ class ClusterRecoverIT {
                                         draft.security =
                                                 new SecurityConfig(
                                                         Optional.of(folder.resolve("state")),
+                                                        Optional.empty(),
                                                         Optional.empty())));
         cluster.start(0);
         write(before, MIB, 1);
@@ -223,6 +224,7 @@ class ClusterRecoverIT {
                                         draft.security =
                                                 new SecurityConfig(
                                                         Optional.of(folder.resolve("state")),
+                                                        Optional.empty(),
                                                         Optional.empty())));
         cluster.start(0);
 

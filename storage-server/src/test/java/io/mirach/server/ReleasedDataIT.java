@@ -128,7 +128,9 @@ class ReleasedDataIT {
         for (int node = 0; node < cluster.size(); node++) {
             SecurityConfig stored =
                     new SecurityConfig(
-                            Optional.of(folder.resolve("state-" + (node + 1))), Optional.empty());
+                            Optional.of(folder.resolve("state-" + (node + 1))),
+                            Optional.empty(),
+                            Optional.empty());
             cluster.reconfigure(
                     node, config -> NodeDraft.edited(config, draft -> draft.security = stored));
         }

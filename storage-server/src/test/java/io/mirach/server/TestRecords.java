@@ -64,6 +64,7 @@ public final class TestRecords {
                 slots,
                 head,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

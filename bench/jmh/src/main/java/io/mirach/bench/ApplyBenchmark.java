@@ -98,6 +98,7 @@ public class ApplyBenchmark {
                         slots,
                         HEAD,
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty()));
         order(new GroupOrder.Admit(GROUP, VOLUME, 1, List.of(EPOCH), List.of()));
         for (int block = 0; block < known.blockCount(); block++) {

@@ -117,7 +117,8 @@ public class NbdSessionBenchmark {
     /** Offers one volume, which is detached when its session leaves. */
     private record OneExport(MemoryVolume volume) implements ExportCatalog {
         private ExportDescription description() {
-            return new ExportDescription(volume.name(), volume.sizeBytes(), false, "", List.of());
+            return new ExportDescription(
+                    volume.name(), volume.sizeBytes(), false, "", List.of(), 1);
         }
 
         @Override

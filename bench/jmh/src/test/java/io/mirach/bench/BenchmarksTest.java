@@ -14,6 +14,7 @@ class BenchmarksTest {
             List.of(
                     FrameCodecBenchmark.class,
                     NvmeCodecBenchmark.class,
+                    SectorCipherBenchmark.class,
                     ApplyBenchmark.class,
                     ChunkStoreBenchmark.class,
                     OldVolumeBenchmark.class,

@@ -87,6 +87,11 @@ class NvmeHostTest {
         }
 
         @Override
+        public boolean hasKey() {
+            return true;
+        }
+
+        @Override
         public boolean hearsLeader() {
             return true;
         }

@@ -41,7 +41,7 @@ final class MemoryExport implements ExportCatalog, AttachedVolume {
     }
 
     private ExportDescription description() {
-        return new ExportDescription("disk", SIZE_BYTES, false, "", List.of());
+        return new ExportDescription("disk", SIZE_BYTES, false, "", List.of(), 1);
     }
 
     @Override

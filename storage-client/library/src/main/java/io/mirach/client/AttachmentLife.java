@@ -25,8 +25,9 @@ final class AttachmentLife extends VolumeLife {
     // Guarded by this.
     private boolean seenInMap;
 
-    AttachmentLife(Attachment attachment, Volume volume, long mapVersion) {
-        super(volume, mapVersion);
+    AttachmentLife(
+            Attachment attachment, Volume volume, long mapVersion, Optional<DataKeys.Held> key) {
+        super(volume, mapVersion, key);
         this.attachment = attachment;
         this.limits = volume.limits();
     }

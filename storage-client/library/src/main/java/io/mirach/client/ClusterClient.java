@@ -16,6 +16,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -27,6 +28,7 @@ import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.GatewayRun;
+import io.mirach.protocol.cluster.GetDataKey;
 import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.RegisterGateway;
@@ -74,6 +76,7 @@ final class ClusterClient implements MirachClient {
     private final AtomicLong abandonedBytes = new AtomicLong();
     private final AttachmentRenewals renewals;
     private final TrustFollower trust;
+    private final DataKeys keys = new DataKeys(this::askForKey);
     private volatile boolean closed;
     private volatile Optional<String> place = Optional.empty();
     private volatile Supplier<List<GatewayRun.Served>> serving = List::of;
@@ -127,6 +130,25 @@ final class ClusterClient implements MirachClient {
         }
         attached.forEach(life -> life.observe(image));
         snapshots.forEach(life -> life.observe(image));
+        keys.forgetUnless(
+                volume -> openSnapshots.containsKey(volume) || isAssigned(image.accessTo(volume)));
+    }
+
+    private boolean isAssigned(VolumeAccess access) {
+        String self = config.gateway();
+        return access.heldBy(self).isPresent()
+                || access.exportAt(self).isPresent()
+                || access.hostsAt(self).findAny().isPresent();
+    }
+
+    @Override
+    public CompletableFuture<Void> fetchKey(Volume volume) {
+        return keys.of(volume).thenRun(() -> {});
+    }
+
+    private CompletableFuture<GetDataKey.Reply> askForKey(GetDataKey request) {
+        return meta(Opcode.GET_DATA_KEY, request, config.attachTimeout(), config.attachTimeout())
+                .thenApply(reply -> JsonBody.decode(reply, GetDataKey.Reply.class));
     }
 
     @Override
@@ -203,7 +225,31 @@ final class ClusterClient implements MirachClient {
         return attachNamed(volume, options).thenApply(session -> session);
     }
 
+    /** The first request has no key, so volumes without one need no look at the map. */
     private CompletableFuture<AttachedSession> attachNamed(String volume, AttachOptions options) {
+        return attachWith(volume, options, Optional.empty())
+                .exceptionallyCompose(
+                        failure ->
+                                FutureFailure.cause(failure) instanceof MirachException refusal
+                                                && refusal.code() == ErrorCode.NO_SUCH_KEY
+                                        ? newestImage(MapScope.ofName(volume))
+                                                .thenCompose(image -> keys.of(named(image, volume)))
+                                                .thenCompose(
+                                                        key -> attachWith(volume, options, key))
+                                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private static Volume named(ClusterImage image, String name) {
+        return image.volumeNamed(name)
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.NO_SUCH_VOLUME,
+                                        "there is no volume '" + name + "'"));
+    }
+
+    private CompletableFuture<AttachedSession> attachWith(
+            String volume, AttachOptions options, Optional<DataKeys.Held> key) {
         AttachRequest request =
                 new AttachRequest(
                         volume,
@@ -214,8 +260,9 @@ final class ClusterClient implements MirachClient {
                         options.force(),
                         options.migrationWindow().toMillis(),
                         ClusterLevel.TOLD,
-                        place);
-        return granted(Opcode.ATTACH, request);
+                        place,
+                        key.map(DataKeys.Held::tag));
+        return granted(Opcode.ATTACH, request, key);
     }
 
     @Override
@@ -248,7 +295,13 @@ final class ClusterClient implements MirachClient {
                         config.ownerSecret(),
                         place,
                         ClusterLevel.TOLD);
-        return granted(Opcode.TAKE_OVER, request);
+        // The order came with its volume. If that is gone, the leader refuses.
+        return map.image()
+                .volumes()
+                .find(order.volume())
+                .map(keys::of)
+                .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
+                .thenCompose(key -> granted(Opcode.TAKE_OVER, request, key));
     }
 
     @Override
@@ -260,12 +313,13 @@ final class ClusterClient implements MirachClient {
                 .thenApply(reply -> JsonBody.decode(reply, HostSecrets.class));
     }
 
-    private CompletableFuture<AttachedSession> granted(Opcode opcode, Object request) {
+    private CompletableFuture<AttachedSession> granted(
+            Opcode opcode, Object request, Optional<DataKeys.Held> key) {
         CompletableFuture<AttachedSession> result = new CompletableFuture<>();
         // One attempt as long as all may take: asking again would start over with a new epoch.
         meta(opcode, request, config.attachTimeout(), config.attachTimeout())
                 .thenApply(reply -> JsonBody.decode(reply, AttachReply.class))
-                .thenCompose(this::begin)
+                .thenCompose(granted -> begin(granted, key))
                 .whenComplete(
                         (session, failure) -> {
                             if (failure != null) {
@@ -278,7 +332,8 @@ final class ClusterClient implements MirachClient {
     }
 
     /** Our map may be older than the grant, and its head one that is sealed by now. */
-    private CompletableFuture<AttachedSession> begin(AttachReply granted) {
+    private CompletableFuture<AttachedSession> begin(
+            AttachReply granted, Optional<DataKeys.Held> key) {
         Attachment attachment = granted.attachment();
         map.refresh();
         // Changes of other volumes bring no news here, so the version alone might be long in
@@ -292,7 +347,7 @@ final class ClusterClient implements MirachClient {
                                                         .contains(attachment)),
                         config.attachTimeout().toMillis(),
                         TimeUnit.MILLISECONDS)
-                .thenApply(image -> open(attachment, image));
+                .thenApply(image -> open(attachment, image, key));
     }
 
     static Throwable asOurs(Throwable failure) {
@@ -305,13 +360,14 @@ final class ClusterClient implements MirachClient {
                 : cause;
     }
 
-    private AttachedSession open(Attachment attachment, ClusterImage image) {
+    private AttachedSession open(
+            Attachment attachment, ClusterImage image, Optional<DataKeys.Held> key) {
         Volume volume = image.volumes().get(attachment.volume());
         if (volume == null) {
             throw new MirachException(
                     ErrorCode.FENCED, "the attachment ended before it could be used");
         }
-        AttachmentLife life = new AttachmentLife(attachment, volume, image.version());
+        AttachmentLife life = new AttachmentLife(attachment, volume, image.version(), key);
         attached.add(life);
         // Until then the map has something to tell it.
         life.explanation().thenRun(() -> attached.remove(life));
@@ -340,27 +396,25 @@ final class ClusterClient implements MirachClient {
     public CompletableFuture<OpenSnapshot> openSnapshot(SnapshotName name) {
         // By the newest map: under the same name there may have been another one.
         return newestImage(MapScope.ofName(name.volume()))
-                .thenCompose(
-                        image ->
-                                follow(
-                                        image.volumeNamed(name.volume())
-                                                .orElseThrow(
-                                                        () ->
-                                                                new MirachException(
-                                                                        ErrorCode.NO_SUCH_VOLUME,
-                                                                        "there is no volume '"
-                                                                                + name.volume()
-                                                                                + "'"))
-                                                .id(),
-                                        name));
+                .thenCompose(image -> follow(named(image, name.volume()), name));
     }
 
     /** Opens a snapshot, and has the map follow its volume until it is closed. */
-    private CompletableFuture<OpenSnapshot> follow(VolumeId id, SnapshotName name) {
+    private CompletableFuture<OpenSnapshot> follow(Volume volume, SnapshotName name) {
+        VolumeId id = volume.id();
         openSnapshots.merge(id, 1, Integer::sum);
         CompletableFuture<OpenSnapshot> opened =
-                newestImage(MapScope.TOPOLOGY)
-                        .thenApply(image -> open(image, existing(image, id), name));
+                keys.of(volume)
+                        .thenCompose(
+                                key ->
+                                        newestImage(MapScope.TOPOLOGY)
+                                                .thenApply(
+                                                        image ->
+                                                                open(
+                                                                        image,
+                                                                        existing(image, id),
+                                                                        name,
+                                                                        key)));
         opened.thenCompose(OpenSnapshot::closed)
                 .whenComplete(
                         (over, failure) ->
@@ -369,7 +423,8 @@ final class ClusterClient implements MirachClient {
         return opened;
     }
 
-    private OpenSnapshot open(ClusterImage image, Volume volume, SnapshotName name) {
+    private OpenSnapshot open(
+            ClusterImage image, Volume volume, SnapshotName name, Optional<DataKeys.Held> key) {
         Snapshot snapshot =
                 volume.snapshotNamed(name.name())
                         .orElseThrow(
@@ -381,7 +436,7 @@ final class ClusterClient implements MirachClient {
             throw new MirachException(
                     ErrorCode.SNAPSHOT_NOT_READY, "snapshot '" + name + "' is still being taken");
         }
-        SnapshotLife life = new SnapshotLife(volume, snapshot, image.version());
+        SnapshotLife life = new SnapshotLife(volume, snapshot, image.version(), key);
         snapshots.add(life);
         life.explanation().thenRun(() -> snapshots.remove(life));
         VolumeCalls calls = new VolumeCalls(life, routing, map, timer, config.routing());

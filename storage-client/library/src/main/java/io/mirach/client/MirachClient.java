@@ -121,6 +121,15 @@ public interface MirachClient extends AutoCloseable {
                 new MirachException(ErrorCode.UNSUPPORTED_VERSION, "this client serves no hosts"));
     }
 
+    /**
+     * Completes once this client has an encrypted volume's data key. It keeps the key while the
+     * volume is attached or assigned here, so a takeover does not need the key service. Attaching
+     * fetches the key by itself.
+     */
+    default CompletableFuture<Void> fetchKey(Volume volume) {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /** For a gateway of an order that has secrets. Fails with NOT_ATTACHED if they have changed. */
     default CompletableFuture<HostSecrets> secretsOf(HostOrder order) {
         return CompletableFuture.failedFuture(

@@ -5,6 +5,7 @@ import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.Checksum;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -19,8 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads the parts of a range: whole blocks are asked for, each one's checksum is verified, and what
- * was not asked for is trimmed. Thread-safe.
+ * Reads the parts of a range: whole blocks are asked for, each one's checksum is verified, an
+ * encrypted volume's sectors are decrypted, and what was not asked for is trimmed. Thread-safe.
  */
 final class ReadParts {
     private final VolumeCalls calls;
@@ -77,6 +78,8 @@ final class ReadParts {
                             (int) blocks.blockCount(),
                             life.strictReads()),
                     follows,
+                    // An attachment has shown its key when it was granted.
+                    life.epoch().isEmpty() ? life.keyTag() : VolumeKey.NO_TAG,
                     allocator);
         }
 
@@ -90,7 +93,9 @@ final class ReadParts {
             ReadReply reply = ReadReplyCodec.decode(body);
             try {
                 verify(reply);
-                return assemble(part, reply);
+                return life.cipher().isEmpty() || reply.crcs().length == 0
+                        ? assemble(part.offsetBytes(), part.lengthBytes(), reply)
+                        : decrypted(part, reply);
             } finally {
                 reply.data().release();
             }
@@ -119,16 +124,33 @@ final class ReadParts {
     }
 
     /** Borrows the reply. */
-    private ByteBuf assemble(Part part, ReadReply reply) {
+    private ByteBuf decrypted(Part part, ReadReply reply) {
+        int mask = VolumeKey.SECTOR_BYTES - 1;
+        int skipBytes = (int) (part.offsetBytes() & mask);
+        long offsetBytes = part.offsetBytes() - skipBytes;
+        ByteBuf stored =
+                assemble(offsetBytes, (skipBytes + part.lengthBytes() + mask) & ~mask, reply);
+        try {
+            return life.cipher()
+                    .orElseThrow()
+                    .decrypt(offsetBytes, stored, allocator)
+                    .slice(skipBytes, part.lengthBytes());
+        } finally {
+            stored.release();
+        }
+    }
+
+    /** Borrows the reply. */
+    private ByteBuf assemble(long offsetBytes, int lengthBytes, ReadReply reply) {
         ByteBuf data = reply.data();
-        int skipBytes = (int) (part.offsetBytes() & (Block.BYTES - 1));
+        int skipBytes = (int) (offsetBytes & (Block.BYTES - 1));
         int presentCount = reply.crcs().length;
         if (presentCount == reply.blockCount()) {
-            return data.slice(data.readerIndex() + skipBytes, part.lengthBytes()).retain();
+            return data.slice(data.readerIndex() + skipBytes, lengthBytes).retain();
         }
         return presentCount == 0
-                ? ZeroBytes.of(part.lengthBytes())
-                : filled(reply, skipBytes, part.lengthBytes());
+                ? ZeroBytes.of(lengthBytes)
+                : filled(reply, skipBytes, lengthBytes);
     }
 
     /** Blocks and holes mixed: a copy, since holes have no bytes to share. */

@@ -19,8 +19,8 @@ final class SnapshotLife extends VolumeLife {
     private final SnapshotName name;
     private final long openedAtVersion;
 
-    SnapshotLife(Volume volume, Snapshot snapshot, long mapVersion) {
-        super(volume, mapVersion);
+    SnapshotLife(Volume volume, Snapshot snapshot, long mapVersion, Optional<DataKeys.Held> key) {
+        super(volume, mapVersion, key);
         this.snapshot = snapshot;
         this.name = new SnapshotName(volume.name(), snapshot.name());
         this.openedAtVersion = mapVersion;

@@ -11,9 +11,10 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Block I/O on a volume, or on a snapshot of one. Thread-safe; never blocks. Any byte range within
- * the volume is accepted; a range outside it fails with OUT_OF_RANGE. Requests may complete in any
- * order; two that overlap and are in flight together take effect in either order, block by block.
- * Failures are {@link MirachException}s; retries and re-routing happen inside.
+ * the volume is accepted; a range outside it fails with OUT_OF_RANGE. On an encrypted volume,
+ * writes and zeroings must cover whole sectors of 512 bytes. Requests may complete in any order;
+ * two that overlap and are in flight together take effect in either order, block by block. Failures
+ * are {@link MirachException}s; retries and re-routing happen inside.
  */
 public interface VolumeIo {
     /**

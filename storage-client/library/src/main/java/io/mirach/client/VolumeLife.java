@@ -1,10 +1,13 @@
 package io.mirach.client;
 
+import io.mirach.client.cipher.SectorCipher;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.Origin;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +31,8 @@ abstract class VolumeLife {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final CompletableFuture<MirachException> explanation = new CompletableFuture<>();
     private final List<Consumer<MirachException>> onEnd = new CopyOnWriteArrayList<>();
+    private final long keyTag;
+    private final Optional<SectorCipher> cipher;
     private volatile Volume volume;
     // Replaced with each newer volume.
     private volatile CompletableFuture<Void> changed = new CompletableFuture<>();
@@ -40,9 +45,25 @@ abstract class VolumeLife {
     /**
      * @param mapVersion of the map that has the volume like that
      */
-    VolumeLife(Volume volume, long mapVersion) {
+    VolumeLife(Volume volume, long mapVersion, Optional<DataKeys.Held> key) {
+        this.keyTag = key.map(DataKeys.Held::tag).orElse(VolumeKey.NO_TAG);
+        this.cipher = key.map(DataKeys.Held::cipher);
+        if (keyTag != VolumeKey.tag(VolumeKey.of(volume))) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_KEY,
+                    "this client lacks the data key of volume " + volume.name());
+        }
         this.volume = volume;
         this.mapVersion = mapVersion;
+    }
+
+    /** Empty unless the volume is encrypted. */
+    final Optional<SectorCipher> cipher() {
+        return cipher;
+    }
+
+    final long keyTag() {
+        return keyTag;
     }
 
     /** As users call it. */

@@ -1,6 +1,7 @@
 package io.mirach.client;
 
 import io.mirach.client.SessionState.Operation;
+import io.mirach.client.cipher.SectorCipher;
 import io.mirach.client.routing.ExtentMapper;
 import io.mirach.client.routing.ExtentMapper.Part;
 import io.mirach.model.Block;
@@ -155,6 +156,9 @@ class VolumeSession implements VolumeIo {
         Operation<Void> operation = state.begin(lengthBytes, true);
         Optional<MirachException> refusal =
                 refusal(offsetBytes, lengthBytes, MAX_REQUEST_BYTES, true);
+        if (refusal.isEmpty()) {
+            refusal = partialSectors(offsetBytes, lengthBytes);
+        }
         if (refusal.isPresent() || lengthBytes == 0) {
             data.release();
             return operation.endAtOnce(refusal, null);
@@ -182,6 +186,10 @@ class VolumeSession implements VolumeIo {
     @Override
     public final CompletableFuture<Void> writeZeroes(
             long offsetBytes, long lengthBytes, boolean keepAllocated) {
+        Optional<MirachException> refusal = partialSectors(offsetBytes, lengthBytes);
+        if (refusal.isPresent()) {
+            return CompletableFuture.failedFuture(refusal.get());
+        }
         long endBytes = offsetBytes + lengthBytes;
         return inSteps(
                 offsetBytes,
@@ -399,6 +407,15 @@ class VolumeSession implements VolumeIo {
                     ErrorCode.BACK_PRESSURED, "too many requests to volume " + name() + " already");
         }
         return Optional.empty();
+    }
+
+    /** Nodes cannot patch a part of an encrypted sector. */
+    private Optional<MirachException> partialSectors(long offsetBytes, long lengthBytes) {
+        return life.cipher().isEmpty() || SectorCipher.isAligned(offsetBytes, lengthBytes)
+                ? Optional.empty()
+                : refused(
+                        ErrorCode.INVALID_ARGUMENT,
+                        name() + " is encrypted, and takes only whole sectors of 512 bytes");
     }
 
     private static Optional<MirachException> refused(ErrorCode code, String detail) {

@@ -61,6 +61,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on slots move between placement groups, and groups and pools can go. */
     public static final int MOVES = 6;
 
+    /** From this level on projects can be encrypted. */
+    public static final int DATA_KEYS = 6;
+
     /** From this level on a cluster can have alert targets. */
     public static final int ALERTS = 6;
 

@@ -22,6 +22,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Reads a record whose component {@code options} is unwrapped, so that each {@link VolumeOption} is
@@ -37,7 +38,9 @@ public final class OptionsReader extends JsonDeserializer<Object>
     private volatile Shape shape;
 
     /** A record's reader that expects the options in one field, and the fields that JSON has. */
-    private record Shape(JsonDeserializer<Object> nested, Set<Object> fields) {}
+    private record Shape(JsonDeserializer<Object> nested, Set<Object> fields, boolean hasValues) {}
+
+    private record Keyed(VolumeOptions.Change options, Optional<VolumeKey> dataKey) {}
 
     @Override
     public JsonDeserializer<?> createContextual(DeserializationContext context, BeanProperty unused)
@@ -47,7 +50,11 @@ public final class OptionsReader extends JsonDeserializer<Object>
             Set<Object> fields = new LinkedHashSet<>(nested.getKnownPropertyNames());
             fields.remove(COMPONENT);
             VolumeOption.ALL.forEach(option -> fields.add(option.name()));
-            shape = new Shape(nested, fields);
+            // A change of options cannot name a data key.
+            boolean hasValues =
+                    Stream.of(nested.handledType().getRecordComponents())
+                            .anyMatch(each -> each.getType() == VolumeOptions.class);
+            shape = new Shape(nested, fields, hasValues);
         }
         return this;
     }
@@ -83,12 +90,15 @@ public final class OptionsReader extends JsonDeserializer<Object>
         TokenBuffer regrouped = new TokenBuffer(in, context);
         regrouped.writeStartObject();
         VolumeOptions.Change options = VolumeOptions.Change.NONE;
+        Optional<VolumeKey> dataKey = Optional.empty();
         for (; token == JsonToken.FIELD_NAME; token = in.nextToken()) {
             String name = in.currentName();
             Optional<VolumeOption<?>> option = optionNamed(name);
             in.nextToken();
             if (option.isPresent()) {
                 options = withValue(options, option.get(), in, context);
+            } else if (name.equals(VolumeKey.FIELD) && shape.hasValues) {
+                dataKey = Optional.of(context.readValue(in, VolumeKey.class));
             } else if (shape.fields.contains(name)) {
                 regrouped.writeFieldName(name);
                 regrouped.copyCurrentStructure(in);
@@ -97,7 +107,7 @@ public final class OptionsReader extends JsonDeserializer<Object>
             }
         }
         regrouped.writeFieldName(COMPONENT);
-        regrouped.writeEmbeddedObject(options);
+        regrouped.writeEmbeddedObject(dataKey.isPresent() ? new Keyed(options, dataKey) : options);
         regrouped.writeEndObject();
         return shape.nested.deserialize(regrouped.asParserOnFirstToken(), context);
     }
@@ -169,14 +179,18 @@ public final class OptionsReader extends JsonDeserializer<Object>
         @Override
         public VolumeOptions deserialize(JsonParser in, DeserializationContext context)
                 throws IOException {
-            VolumeOptions.Change found = new OfChange().deserialize(in, context);
+            Keyed keyed =
+                    in.getEmbeddedObject() instanceof Keyed gathered
+                            ? gathered
+                            : new Keyed(new OfChange().deserialize(in, context), Optional.empty());
+            VolumeOptions.Change found = keyed.options;
             for (VolumeOption<?> option : VolumeOption.ALL) {
                 if (option.alwaysWritten() && found.find(option).isEmpty()) {
                     return context.reportInputMismatch(
                             VolumeOptions.class, "the field '%s' is missing", option.name());
                 }
             }
-            return VolumeOptions.DEFAULT.with(found);
+            return VolumeOptions.DEFAULT.with(found).withDataKey(keyed.dataKey);
         }
     }
 }

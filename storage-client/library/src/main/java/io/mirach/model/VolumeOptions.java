@@ -10,17 +10,29 @@ import java.util.function.Function;
 
 /**
  * The value of each {@link VolumeOption}. Requests, views, commands and backups carry it whole. In
- * JSON each option is a field of the enclosing record. Immutable.
+ * JSON each option is a field of the enclosing record. So is the {@link VolumeKey} of an encrypted
+ * volume. Immutable.
  */
 @JsonDeserialize(using = OptionsReader.OfValues.class)
 public final class VolumeOptions {
-    public static final VolumeOptions DEFAULT = new VolumeOptions(Change.NONE);
+    public static final VolumeOptions DEFAULT = new VolumeOptions(Change.NONE, Optional.empty());
 
     // Holds no default value.
     private final Change set;
 
-    private VolumeOptions(Change set) {
+    private final Optional<VolumeKey> dataKey;
+
+    private VolumeOptions(Change set, Optional<VolumeKey> dataKey) {
         this.set = set;
+        this.dataKey = dataKey;
+    }
+
+    Optional<VolumeKey> dataKey() {
+        return dataKey;
+    }
+
+    VolumeOptions withDataKey(Optional<VolumeKey> key) {
+        return key.equals(dataKey) ? this : new VolumeOptions(set, key);
     }
 
     public <T> T get(VolumeOption<T> option) {
@@ -35,32 +47,38 @@ public final class VolumeOptions {
         Map<String, Object> next = new HashMap<>(set.values);
         next.putAll(change.values);
         VolumeOption.ALL.forEach(option -> next.remove(option.name(), option.byDefault()));
-        return next.isEmpty() ? DEFAULT : new VolumeOptions(new Change(next));
+        return next.isEmpty()
+                ? DEFAULT.withDataKey(dataKey)
+                : new VolumeOptions(new Change(next), dataKey);
     }
 
     /** The level that a cluster needs to store these. */
     public int level() {
-        return set.level();
+        return dataKey.isPresent() ? Math.max(ClusterLevel.DATA_KEYS, set.level()) : set.level();
     }
 
-    /** The change that turns the defaults into these. It has the same JSON. */
+    /** The change that turns the defaults into these. It has no data key. */
     public Change asChange() {
-        return new Change(fields());
+        return new Change(set.written(this::get));
     }
 
     @JsonAnyGetter
     private Map<String, Object> fields() {
-        return set.written(this::get);
+        Map<String, Object> fields = set.written(this::get);
+        dataKey.ifPresent(key -> fields.put(VolumeKey.FIELD, key));
+        return fields;
     }
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof VolumeOptions options && set.equals(options.set);
+        return other instanceof VolumeOptions options
+                && set.equals(options.set)
+                && dataKey.equals(options.dataKey);
     }
 
     @Override
     public int hashCode() {
-        return set.hashCode();
+        return 31 * set.hashCode() + dataKey.hashCode();
     }
 
     @Override

@@ -44,6 +44,10 @@ public enum Opcode {
     COMPLAIN(43, Permission.OFFER),
     /** A complaint that is passed on. */
     COMPLAINT(44, Permission.REPLICATE),
+    /** The data key of an encrypted volume; to the meta leader. */
+    GET_DATA_KEY(45, Permission.USE_BLOCKS),
+    /** Whether the receiver can unwrap a key. The reply is empty. */
+    PROBE_KEY(46, Permission.REPLICATE),
     /** A node's heartbeat to the meta leader. */
     HEARTBEAT(48, Permission.REPLICATE),
     /** A change of the cluster map, passed on to the meta leader. */

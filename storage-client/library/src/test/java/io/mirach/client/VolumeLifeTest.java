@@ -63,7 +63,8 @@ class VolumeLifeTest {
                         0,
                         ""),
                 volume,
-                mapVersion);
+                mapVersion,
+                Optional.empty());
     }
 
     @Test
@@ -92,7 +93,7 @@ class VolumeLifeTest {
 
     @Test
     void aSnapshotKeepsItsLayerWhateverTheHead() {
-        SnapshotLife life = new SnapshotLife(AFTER, MONDAY, 12);
+        SnapshotLife life = new SnapshotLife(AFTER, MONDAY, 12, Optional.empty());
         life.observe(image(13, AFTER.with(new LayerId(7), List.of(MONDAY), Optional.empty())));
         assertThat(life.layer()).isEqualTo(new LayerId(1));
         assertThat(life.sizeBytes()).isEqualTo(1 << 20);
@@ -103,21 +104,21 @@ class VolumeLifeTest {
 
     @Test
     void aSnapshotEndsOnceTheMapHasItNoMore() {
-        SnapshotLife deleted = new SnapshotLife(AFTER, MONDAY, 12);
+        SnapshotLife deleted = new SnapshotLife(AFTER, MONDAY, 12, Optional.empty());
         deleted.observe(image(11, BEFORE));
         assertThat(deleted.endedBy()).as("an older map").isEmpty();
         deleted.observe(image(13, AFTER.with(AFTER.head(), List.of(), Optional.empty())));
         assertThat(deleted.endedBy().orElseThrow().code()).isEqualTo(ErrorCode.NO_SUCH_SNAPSHOT);
         assertThat(deleted.closed()).isCompletedExceptionally();
 
-        SnapshotLife volumeGone = new SnapshotLife(AFTER, MONDAY, 12);
+        SnapshotLife volumeGone = new SnapshotLife(AFTER, MONDAY, 12, Optional.empty());
         volumeGone.observe(image(13, AFTER.inState(Volume.State.DELETING)));
         assertThat(volumeGone.endedBy().orElseThrow().code()).isEqualTo(ErrorCode.NO_SUCH_SNAPSHOT);
     }
 
     @Test
     void aSnapshotThatItsReaderClosedTellsNothingMore() {
-        SnapshotLife life = new SnapshotLife(AFTER, MONDAY, 12);
+        SnapshotLife life = new SnapshotLife(AFTER, MONDAY, 12, Optional.empty());
         life.ended();
         assertThat(life.closed()).isCompleted();
         life.observe(image(13));

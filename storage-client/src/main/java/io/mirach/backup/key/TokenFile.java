@@ -36,7 +36,7 @@ public record TokenFile(Path file) {
                             ErrorCode.KEY_UNAVAILABLE,
                             "cannot read the Vault token: " + Deadline.why(failure),
                             failure)
-                    .withRemedy("the worker's user or group must be able to read " + file);
+                    .withRemedy("the service's user or group must be able to read " + file);
         }
     }
 }

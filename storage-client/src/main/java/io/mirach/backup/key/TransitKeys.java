@@ -51,6 +51,11 @@ public final class TransitKeys implements KeyHolder {
 
     @Override
     public KeyVersion versionOf(WrappedKey wrapped) {
+        return versionIn(wrapped);
+    }
+
+    /** A ciphertext names its version, so this makes no request. */
+    public static KeyVersion versionIn(WrappedKey wrapped) {
         Matcher prefix = VERSION.matcher(wrapped.wrapped());
         if (!prefix.lookingAt()) {
             throw KeyBytes.wrongKey("a ciphertext of key " + wrapped.key() + " names no version");
@@ -111,7 +116,14 @@ public final class TransitKeys implements KeyHolder {
 
     @Override
     public String create() {
-        String key = KIND + "-" + KeyBytes.randomHex(16);
+        return create(KIND);
+    }
+
+    /**
+     * @param kind with which its name begins
+     */
+    public String create(String kind) {
+        String key = kind + "-" + KeyBytes.randomHex(16);
         good(service.post(path("keys", key), Map.of("type", "aes256-gcm96")), "create", key);
         return key;
     }
@@ -139,7 +151,7 @@ public final class TransitKeys implements KeyHolder {
     }
 
     private static String path(String action, String key) {
-        return action + "/" + WrappedKey.checkName(key);
+        return action + "/" + (WrappedKey.isMaster(key) ? key : WrappedKey.checkName(key));
     }
 
     private String field(Answer answer, String name, String key) {
@@ -183,7 +195,10 @@ public final class TransitKeys implements KeyHolder {
                                 + answer.words())
                 .withRemedy(
                         answer.status() == 403
-                                ? "use a token that is valid and has the policy of docs/keys.md"
+                                ? "use a token that is valid and has the policy of docs/"
+                                        + (WrappedKey.isMaster(key)
+                                                ? "encrypted-projects.md"
+                                                : "keys.md")
                                 : "check that the service is unsealed, and has a transit engine at that path");
     }
 }

@@ -99,6 +99,11 @@ final class BackupRestoreCommand extends ChangeCommand {
     Optional<String> pool = Optional.empty();
 
     @Option(
+            names = "--unencrypted",
+            description = "Allow a plaintext copy of a volume that was in an encrypted project.")
+    boolean unencrypted;
+
+    @Option(
             names = "--all",
             description = "Restore all volumes under their own names. Safe to retry.")
     boolean all;
@@ -205,6 +210,14 @@ final class BackupRestoreCommand extends ChangeCommand {
                                     target,
                                     ByteSize.format(backup.volume().sizeBytes()),
                                     BackupWording.origin(chosen.view()));
+            if (backup.volume().encrypted().isPresent() && !unencrypted) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "volume "
+                                        + backup.volume().name()
+                                        + " was encrypted, and the file would not be")
+                        .withRemedy("add --unencrypted, and protect the file yourself");
+            }
             PrintWriter out = spec.commandLine().getOut();
             out.println(
                     dryRun
@@ -229,7 +242,9 @@ final class BackupRestoreCommand extends ChangeCommand {
 
     private BackupRestoreRequest body(String volume) {
         return Arguments.checked(
-                () -> new BackupRestoreRequest(store(), volume, atMs, number, name, project, pool));
+                () ->
+                        new BackupRestoreRequest(
+                                store(), volume, atMs, number, name, project, pool, unencrypted));
     }
 
     @Override
@@ -255,7 +270,8 @@ final class BackupRestoreCommand extends ChangeCommand {
                 Optional.of(backup.number()),
                 Optional.of(volume),
                 project,
-                pool);
+                pool,
+                unencrypted);
     }
 
     private void warn(ChoiceView choice) {

@@ -168,6 +168,12 @@ final class StandbyCommands {
         Optional<String> pool = Optional.empty();
 
         @Option(
+                names = "--unencrypted",
+                description =
+                        "Allow a plaintext copy of a volume that was in an encrypted project.")
+        boolean unencrypted;
+
+        @Option(
                 names = "--fail-back",
                 description =
                         "Overwrite this cluster's earlier copies of the volumes. Snapshots"
@@ -200,7 +206,8 @@ final class StandbyCommands {
                                     project,
                                     pool,
                                     failBack,
-                                    matchNames));
+                                    matchNames,
+                                    unencrypted));
         }
 
         @Override

@@ -4,11 +4,14 @@ import io.mirach.cli.CommandProvider;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** {@code mirach key}, {@code mirach volume shred} and {@code mirach project shred}. */
+/**
+ * {@code mirach key}, {@code mirach master-key}, {@code mirach volume shred} and {@code mirach
+ * project shred}.
+ */
 public final class KeyCommandProvider implements CommandProvider {
     @Override
     public List<Object> commands() {
-        return List.of(new KeyCommands(), new Volume(), new Project());
+        return List.of(new KeyCommands(), new MasterKeyCommands(), new Volume(), new Project());
     }
 
     @Command(name = "volume", subcommands = ShredCommand.OfVolume.class)

@@ -10,12 +10,17 @@ import io.mirach.admin.backup.ErasureCertificateView;
 import io.mirach.admin.backup.ErasureRequest;
 import io.mirach.admin.backup.ErasureView;
 import io.mirach.admin.backup.KeyView;
+import io.mirach.admin.key.MasterKeyCalls;
+import io.mirach.admin.key.MasterKeyClient;
+import io.mirach.admin.key.MasterKeyView;
+import io.mirach.admin.key.ShredProjectRequest;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Wording;
 import io.mirach.model.Printable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -43,6 +48,11 @@ abstract class ShredCommand extends ChangeCommand {
 
     abstract ErasureRequest order();
 
+    /** Present if the project's master key is destroyed too. */
+    Optional<ShredProjectRequest> ofVolumes() {
+        return Optional.empty();
+    }
+
     @Command(
             name = "shred",
             description = {"Make a volume's backups unreadable, by destroying its keys.", EFFECT},
@@ -63,11 +73,31 @@ abstract class ShredCommand extends ChangeCommand {
 
     @Command(
             name = "shred",
-            description = {"Make a project's backups unreadable, by destroying its keys.", EFFECT},
+            description = {
+                "Make a project's backups unreadable, by destroying its keys. With --volumes, the same for the volumes of an encrypted project.",
+                EFFECT
+            },
             footer = {"", "Example:", "  mirach project shred shop --keys /etc/mirach/keys"})
     static final class OfProject extends ShredCommand {
         @Parameters(paramLabel = "PROJECT", description = "The project's name.")
         String project = "";
+
+        @Option(
+                names = "--volumes",
+                description =
+                        "Also destroy the master key, which makes the project's volumes and snapshots unreadable. The key must have been disabled for seven days.")
+        boolean volumes;
+
+        @Option(names = "--now", description = "With --volumes: do not require those seven days.")
+        boolean now;
+
+        @Override
+        Optional<ShredProjectRequest> ofVolumes() {
+            if (now && !volumes) {
+                throw new MirachException(ErrorCode.INVALID_ARGUMENT, "--now is for --volumes");
+            }
+            return Optional.of(new ShredProjectRequest(now)).filter(any -> volumes);
+        }
 
         @Override
         ErasureRequest order() {
@@ -83,9 +113,17 @@ abstract class ShredCommand extends ChangeCommand {
         return (order().volume().isPresent() ? "volume " : "project ") + name();
     }
 
+    private String content() {
+        return (ofVolumes().isPresent() ? "the volumes and backups of " : "the backups of ")
+                + subject();
+    }
+
     @Override
     protected List<AdminCall> requests() {
-        return List.of(BackupCalls.orderErasure(order()));
+        return List.of(
+                ofVolumes()
+                        .map(request -> MasterKeyCalls.shred(name(), request))
+                        .orElseGet(() -> BackupCalls.orderErasure(order())));
     }
 
     private boolean concerns(String project, Optional<String> volume) {
@@ -94,7 +132,28 @@ abstract class ShredCommand extends ChangeCommand {
                 : name().equals(project);
     }
 
-    private List<String> keysLeft(BackupClient backups) {
+    private List<String> keysLeft(AdminClient client) {
+        List<String> left = new ArrayList<>(backupKeysLeft(new BackupClient(client)));
+        if (ofVolumes().isPresent()) {
+            MasterKeyView master =
+                    new MasterKeyClient(client)
+                            .all().stream()
+                                    .filter(key -> key.encrypts() && key.project().equals(name()))
+                                    .findFirst()
+                                    .orElseThrow(
+                                            () ->
+                                                    new MirachException(
+                                                                    ErrorCode.NO_SUCH_KEY,
+                                                                    subject() + " is not encrypted")
+                                                            .withRemedy("leave out --volumes"));
+            if (master.state() != MasterKeyView.State.SHREDDED) {
+                left.add(master.name());
+            }
+        }
+        return left;
+    }
+
+    private List<String> backupKeysLeft(BackupClient backups) {
         return backups.keys().stream()
                 .filter(
                         key ->
@@ -143,21 +202,21 @@ abstract class ShredCommand extends ChangeCommand {
     /** Also tries the officer's login, since an order cannot be taken back. */
     private String plan(List<String> doomed) {
         doomed.forEach(key -> keys.holder(spec, key).absence(key));
-        return "make the backups of "
-                + subject()
+        return "make "
+                + content()
                 + " unreadable for ever, locked ones too, by destroying "
                 + (doomed.size() == 1 ? "key " + doomed.get(0) : doomed.size() + " keys");
     }
 
     @Override
     protected List<AdminCall> changes(AdminClient client) {
-        return keysLeft(new BackupClient(client)).isEmpty() ? List.of() : requests();
+        return keysLeft(client).isEmpty() ? List.of() : requests();
     }
 
     @Override
     protected String check(AdminClient client) {
         BackupClient backups = new BackupClient(client);
-        List<String> doomed = keysLeft(backups);
+        List<String> doomed = keysLeft(client);
         return doomed.isEmpty()
                 ? "save the certificate of erasure " + finished(backups).id()
                 : plan(doomed);
@@ -166,22 +225,27 @@ abstract class ShredCommand extends ChangeCommand {
     @Override
     protected void change(AdminClient client, PrintWriter out) {
         BackupClient backups = new BackupClient(client);
-        List<String> doomed = keysLeft(backups);
+        List<String> doomed = keysLeft(client);
         if (doomed.isEmpty()) {
             ErasureView earlier = finished(backups);
             out.println(
-                    "the backups of "
-                            + subject()
+                    content()
                             + " were shredded already, at the request of "
                             + Wording.moment(earlier.orderedAtMs()));
             files.save(earlier.id(), backups.certificate(earlier.id()), out);
             return;
         }
         String plan = plan(doomed);
+        if (ofVolumes().isPresent()) {
+            requireAccepted(client);
+        }
         if (!yes) {
             confirm("This will " + plan + ".", name());
         }
-        ErasureView erasure = backups.orderErasure(order());
+        ErasureView erasure =
+                ofVolumes()
+                        .map(request -> new MasterKeyClient(client).shred(name(), request))
+                        .orElseGet(() -> backups.orderErasure(order()));
         leaves(RESUME);
         ErasureCertificateView certificate;
         try {
@@ -190,7 +254,7 @@ abstract class ShredCommand extends ChangeCommand {
         } catch (MirachException failure) {
             throw KeyCommands.then(failure, RESUME);
         }
-        out.println("shredded the backups of " + subject());
+        out.println("shredded " + content());
         out.println(
                 "destroy the keys' other copies too: those kept outside this site, and backups of the key service");
         files.save(erasure.id(), certificate, out);

@@ -87,6 +87,12 @@ final class ExportCommand implements Callable<Integer> {
                             + " and its target is replaced.")
     boolean force;
 
+    @Option(
+            names = "--unencrypted",
+            description =
+                    "Allow exporting a volume of an encrypted project. The file is plaintext.")
+    boolean unencrypted;
+
     @Override
     public Integer call() throws InterruptedException {
         try (TemporaryLogin login = api.login(Role.OPERATOR)) {
@@ -96,7 +102,8 @@ final class ExportCommand implements Callable<Integer> {
 
     private int export(TemporaryLogin login) throws InterruptedException {
         CommandSupervisor supervisor = new CommandSupervisor(spec);
-        VolumeExport.Order order = new VolumeExport.Order(name, file, format, from, force);
+        VolumeExport.Order order =
+                new VolumeExport.Order(name, file, format, from, force, unencrypted);
         VolumeExport work = new VolumeExport(order, login::client, supervisor);
         supervisor.during(
                 () -> {

@@ -6,6 +6,7 @@ import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.PoolName;
 import io.mirach.cli.TemporaryLogin;
+import io.mirach.model.VolumeName;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -83,6 +85,13 @@ final class ImportCommand implements Callable<Integer> {
     Optional<String> pool = Optional.empty();
 
     @Option(
+            names = "--project",
+            paramLabel = "PROJECT",
+            converter = ProjectName.class,
+            description = "The new volume's project. Default: the project 'default'.")
+    Optional<String> project = Optional.empty();
+
+    @Option(
             names = "--dry-run",
             description =
                     "Check the file and the cluster and show what would happen, without"
@@ -102,6 +111,7 @@ final class ImportCommand implements Callable<Integer> {
                                 size.map(text -> ByteSize.parse("--size", text)),
                                 format,
                                 pool,
+                                project,
                                 dryRun),
                         login::client,
                         supervisor);
@@ -114,6 +124,14 @@ final class ImportCommand implements Callable<Integer> {
         } catch (IOException e) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, "cannot read " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Refuses a name that no project can have before the file is read. */
+    static final class ProjectName implements ITypeConverter<String> {
+        @Override
+        public String convert(String text) {
+            return VolumeName.check(text);
         }
     }
 }

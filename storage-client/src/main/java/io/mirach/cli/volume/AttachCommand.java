@@ -9,6 +9,7 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.key.MasterKeyClient;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.HostPaths;
 import io.mirach.cli.Progress;
@@ -17,6 +18,7 @@ import io.mirach.config.HostName;
 import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
 import io.mirach.model.NbdUri;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -296,7 +298,13 @@ public final class AttachCommand extends ChangeCommand {
                         v -> wording(v, export),
                         limit);
         if (!isServed(volume, export)) {
-            throw timedOut("gateway " + export.gateway() + " did not attach volume " + name, limit);
+            MirachException late =
+                    timedOut(
+                            "gateway " + export.gateway() + " did not attach volume " + name,
+                            limit);
+            throw VolumeKey.of(volume.options())
+                    .map(key -> withKeyProblem(late, client, key))
+                    .orElse(late);
         }
         progress.tell("volume " + name + " is attached at gateway " + export.gateway());
         Optional<AttachmentView> attachment = volume.attachmentAt(export.gateway());
@@ -349,5 +357,25 @@ public final class AttachCommand extends ChangeCommand {
                                                         + a.gateway()
                                                         + " to give it back"))
                 .orElse("waiting for gateway " + export.gateway() + " to attach " + volume.name());
+    }
+
+    private static MirachException withKeyProblem(
+            MirachException late, AdminClient client, VolumeKey key) {
+        Optional<String> problem;
+        try {
+            problem =
+                    new MasterKeyClient(client)
+                            .all().stream()
+                                    .filter(master -> master.name().equals(key.masterKey()))
+                                    .flatMap(master -> master.problem().stream())
+                                    .findFirst()
+                                    .map(why -> "; it waits for the volume's key: " + why);
+        } catch (MirachException e) {
+            // A project's users may not see master keys.
+            problem =
+                    Optional.of("; it may wait for the key service, since the volume is encrypted");
+        }
+        return new MirachException(late.code(), late.getMessage() + problem.orElse(""))
+                .withRemedy(late.remedy());
     }
 }

@@ -5,6 +5,8 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.ProjectView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeAdminCalls;
+import io.mirach.admin.key.MasterKeyCalls;
+import io.mirach.admin.key.MasterKeyClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.PoolName;
@@ -185,6 +187,12 @@ public final class ProjectCommands {
                                 + " locks. Default for a new project with a quota: 366d.")
         Optional<String> maxLock = Optional.empty();
 
+        @Option(
+                names = "--encrypt",
+                description =
+                        "Encrypt all future volumes of the project, permanently. It must have no volumes, and a checked master key; see 'mirach master-key --help'.")
+        boolean encrypt;
+
         private QuotaChange body() {
             Map<String, Long> inPools = new TreeMap<>();
             maxBytesIn.forEach((pool, text) -> inPools.put(pool, size("--max-bytes-in", text)));
@@ -224,7 +232,9 @@ public final class ProjectCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(VolumeAdminCalls.setProject(VolumeCommands.checkedName(name), body()));
+            AdminCall quotas =
+                    VolumeAdminCalls.setProject(VolumeCommands.checkedName(name), body());
+            return encrypt ? List.of(MasterKeyCalls.encrypt(name), quotas) : List.of(quotas);
         }
 
         @Override
@@ -235,7 +245,11 @@ public final class ProjectCommands {
                             .map(ProjectView::quota)
                             .findFirst()
                             .orElse(body().defaults());
-            return "let project " + name + " have " + wording(body().applyTo(now));
+            return (encrypt ? "encrypt project " + name + ", and " : "")
+                    + "let project "
+                    + name
+                    + " have "
+                    + wording(body().applyTo(now));
         }
 
         private static String wording(Quota quota) {
@@ -267,7 +281,15 @@ public final class ProjectCommands {
 
         @Override
         protected void change(AdminClient client, PrintWriter out) {
-            ProjectView changed = client.setProject(VolumeCommands.checkedName(name), body());
+            QuotaChange quotas = body();
+            if (encrypt) {
+                String key =
+                        new MasterKeyClient(client)
+                                .change(MasterKeyCalls.encrypt(VolumeCommands.checkedName(name)))
+                                .name();
+                out.println("project " + name + " is encrypted with " + key);
+            }
+            ProjectView changed = client.setProject(VolumeCommands.checkedName(name), quotas);
             out.println("project " + name + " may have " + wording(changed.quota()));
         }
     }

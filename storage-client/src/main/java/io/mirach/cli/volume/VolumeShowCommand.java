@@ -19,6 +19,7 @@ import io.mirach.cli.RetentionCommand;
 import io.mirach.cli.Wording;
 import io.mirach.model.Pool;
 import io.mirach.model.SnapshotSchedule;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.Locale;
@@ -116,12 +117,19 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                                 : "not known at the moment; see 'mirach status'"));
         out.println(
                 "encryption        "
-                        + shown.encryption()
-                                .map(
-                                        found ->
-                                                found.luks()
-                                                        .map(VolumeShowCommand::wording)
-                                                        .orElse("no LUKS header"))
+                        + VolumeKey.of(shown.volume().options())
+                                .map(key -> "AES-256-XTS, under " + key.masterKey())
+                                .or(
+                                        () ->
+                                                shown.encryption()
+                                                        .map(
+                                                                found ->
+                                                                        found.luks()
+                                                                                .map(
+                                                                                        VolumeShowCommand
+                                                                                                ::wording)
+                                                                                .orElse(
+                                                                                        "no LUKS header")))
                                 .orElse("not known at the moment; see 'mirach status'"));
         out.println("extent size       " + ByteSize.format(v.extentBytes()));
         out.println("created           " + Wording.moment(v.createdAtMs()));

@@ -39,6 +39,7 @@ final class ApiRoutes {
         VolumeRoutes.add(routes.about("Volumes"));
         SnapshotRoutes.add(routes.about("Snapshots"));
         BackupRoutes.add(routes.about("Backups"));
+        MasterKeyRoutes.add(routes.about("Encryption"));
         OwnRoutes.add(routes);
         ClusterRoutes.add(routes);
         DiskRoutes.add(routes.about("Disks"));

@@ -24,6 +24,7 @@ import io.mirach.server.admin.health.EventRecorder;
 import io.mirach.server.admin.health.RecoveredCluster;
 import io.mirach.server.admin.health.SecurityReport;
 import io.mirach.server.admin.health.StatusAdmin;
+import io.mirach.server.admin.key.MasterKeyAdmin;
 import io.mirach.server.admin.leader.DryRun;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
@@ -52,6 +53,7 @@ import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.HeartbeatReply;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.history.Recorder;
+import io.mirach.server.keys.KeyService;
 import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.telemetry.BackupAges;
@@ -90,7 +92,8 @@ public final class ClusterAdmin {
             Supplier<Optional<HeartbeatReply>> lastAnswer,
             NodeConnections connections,
             boolean feedsSyslog,
-            ClusterClock clock) {}
+            ClusterClock clock,
+            KeyService keyService) {}
 
     private final Parts parts;
     private final MetaLeader leader;
@@ -249,7 +252,13 @@ public final class ClusterAdmin {
 
     VolumeAdmin volumeAdmin() {
         return new VolumeAdmin(
-                leader, creations(), slots, parts.survey(), parts.outlook(), parts.clock());
+                leader,
+                creations(),
+                slots,
+                parts.survey(),
+                parts.outlook(),
+                parts.clock(),
+                masterKeyAdmin()::newKey);
     }
 
     EncryptionAdmin encryptionAdmin() {
@@ -293,11 +302,16 @@ public final class ClusterAdmin {
     }
 
     FollowerAdmin followerAdmin() {
-        return new FollowerAdmin(backupDesk(), slots::in);
+        return new FollowerAdmin(backupDesk(), slots::in, masterKeyAdmin()::newKey);
     }
 
     KeyAdmin keyAdmin() {
-        return new KeyAdmin(backupDesk());
+        return new KeyAdmin(backupDesk(), masterKeyAdmin()::absence);
+    }
+
+    MasterKeyAdmin masterKeyAdmin() {
+        return new MasterKeyAdmin(
+                leader, parts.keyService(), parts.observations().keyTroubles(), parts.clock());
     }
 
     ProjectAdmin projectAdmin() {

@@ -4,6 +4,7 @@ import io.mirach.model.Base;
 import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.server.store.format.LayerWork;
@@ -68,7 +69,8 @@ sealed interface ChunkCommand {
             long sizeBytes,
             long slotBits,
             Optional<Long> parent,
-            Optional<Base> base)
+            Optional<Base> base,
+            Optional<VolumeKey> key)
             implements ChunkCommand {
         @Override
         public ErrorCode apply(Target to) {

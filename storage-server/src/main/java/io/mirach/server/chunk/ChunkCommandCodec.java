@@ -13,6 +13,7 @@ import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.ZeroRequest;
 import io.mirach.raft.NewerFormatException;
+import io.mirach.server.store.format.KeyFields;
 import io.mirach.server.store.format.LayerWork;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -49,6 +50,7 @@ import java.util.UUID;
  * 30 resize volume: u64 volume, u64 version, u64 size bytes
  * 31 take digest of a piece: as 8, u32 series, u64 first extent, u32 blocks; level 4
  * 40 to 48: see {@link SlotCommandCodec}; level 6
+ * 49 open encrypted volume: as 20, {@link KeyFields}; level 6
  * base:     u64 snapshot or 0 for none, u64 first layer after the rollback
  * identity: u64 volume, u64 epoch, u8 slot, u64 sequence, u64 lowest unacknowledged, u64 head
  * </pre>
@@ -74,6 +76,7 @@ public final class ChunkCommandCodec {
     private static final int ROLL_BACK = 21;
     private static final int RESIZE_VOLUME = 30;
     private static final int TAKE_DIGEST_OF_PIECE = 31;
+    private static final int OPEN_ENCRYPTED_VOLUME = 49;
 
     private static final int IDENTITY_BYTES = 41;
     private static final int KEEP_ZEROES = 1;
@@ -113,16 +116,7 @@ public final class ChunkCommandCodec {
         long slotBits = order instanceof GroupOrder.OpenVolume open ? slotBits(open.slots()) : 0;
         ByteBuf out = allocator.directBuffer(64).writeByte(VERSION);
         if (order instanceof GroupOrder.OpenVolume open) {
-            boolean onSomething = open.parent().isPresent() || open.base().isPresent();
-            out.writeByte(onSomething ? OPEN_VOLUME_ON : OPEN_VOLUME)
-                    .writeLong(open.volume().value())
-                    .writeLong(open.head().value())
-                    .writeInt(open.extentBytes())
-                    .writeLong(open.sizeBytes())
-                    .writeLong(slotBits);
-            if (onSomething) {
-                write(out.writeLong(open.parent().orElse(0L)), open.base());
-            }
+            write(out, open, slotBits);
         } else if (order instanceof GroupOrder.DropVolume drop) {
             out.writeByte(DROP_VOLUME).writeLong(drop.volume().value());
         } else if (order instanceof GroupOrder.Admit admit) {
@@ -229,17 +223,20 @@ public final class ChunkCommandCodec {
         return switch (type) {
             case WRITE -> decodeWrite(in);
             case ZERO -> new ChunkCommand.Zero(readIdentity(in), in.readLong(), in.readInt());
-            case OPEN_VOLUME, OPEN_VOLUME_ON ->
+            case OPEN_VOLUME, OPEN_VOLUME_ON, OPEN_ENCRYPTED_VOLUME ->
                     new ChunkCommand.OpenVolume(
                             new VolumeId(in.readLong()),
                             new LayerId(in.readLong()),
                             in.readInt(),
                             in.readLong(),
                             in.readLong(),
-                            type == OPEN_VOLUME_ON
+                            type != OPEN_VOLUME
                                     ? Optional.of(in.readLong()).filter(parent -> parent != 0)
                                     : Optional.empty(),
-                            type == OPEN_VOLUME_ON ? readBase(in) : Optional.empty());
+                            type != OPEN_VOLUME ? readBase(in) : Optional.empty(),
+                            type == OPEN_ENCRYPTED_VOLUME
+                                    ? Optional.of(KeyFields.decode(in))
+                                    : Optional.empty());
             case DROP_VOLUME -> new ChunkCommand.DropVolume(new VolumeId(in.readLong()));
             case ADMIT ->
                     new ChunkCommand.Admit(
@@ -319,6 +316,22 @@ public final class ChunkCommandCodec {
         }
         long last = Block.indexOf(offsetBytes + lengthBytes - 1);
         return (int) (last - Block.indexOf(offsetBytes)) + 1;
+    }
+
+    private static void write(ByteBuf out, GroupOrder.OpenVolume open, long slotBits) {
+        int plain =
+                open.parent().isPresent() || open.base().isPresent() ? OPEN_VOLUME_ON : OPEN_VOLUME;
+        int type = open.key().isPresent() ? OPEN_ENCRYPTED_VOLUME : plain;
+        out.writeByte(type)
+                .writeLong(open.volume().value())
+                .writeLong(open.head().value())
+                .writeInt(open.extentBytes())
+                .writeLong(open.sizeBytes())
+                .writeLong(slotBits);
+        if (type != OPEN_VOLUME) {
+            write(out.writeLong(open.parent().orElse(0L)), open.base());
+        }
+        open.key().ifPresent(key -> KeyFields.encode(key, out));
     }
 
     private static long slotBits(List<Integer> slots) {

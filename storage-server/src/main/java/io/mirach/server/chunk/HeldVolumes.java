@@ -22,6 +22,7 @@ import java.util.Optional;
 public record HeldVolumes(List<Entry> volumes, boolean more) {
     // Heads and snapshots. So many fit a frame.
     private static final int PAGE_LAYERS = 2048;
+    private static final int LAYERS_PER_KEY = 2;
 
     /**
      * @param after the id of the last volume of the page before; 0 at first
@@ -57,7 +58,7 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
                                 held,
                                 Optional.of(state.volume().slots())
                                         .filter(slots -> slots.version() != 0)));
-                layers += held.restsOn().size();
+                layers += held.restsOn().size() + (held.key().isPresent() ? LAYERS_PER_KEY : 0);
             }
         }
         return new HeldVolumes(page, false);
@@ -95,7 +96,8 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
                                                                                                         .isMerge())
                                                                                 .isPresent()
                                                                         ? origin.flattening()
-                                                                        : origin)));
+                                                                        : origin)),
+                volume.key());
     }
 
     private static Optional<Origin> snapshotBelow(GroupTables tables, LayerId top) {

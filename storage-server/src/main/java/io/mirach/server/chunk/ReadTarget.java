@@ -3,6 +3,7 @@ package io.mirach.server.chunk;
 import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.store.format.VolumeRecord;
@@ -15,15 +16,24 @@ import java.util.Optional;
  * nobody writes to it.
  *
  * @param contentStays no client is told what is in blocks: then the head needs none either
+ * @param keyTag of the data key that the reader of a snapshot holds
  */
 public record ReadTarget(
-        VolumeId volume, Optional<Epoch> epoch, LayerId layer, boolean contentStays) {
+        VolumeId volume, Optional<Epoch> epoch, LayerId layer, boolean contentStays, long keyTag) {
     /** The layers to read, newest first; fails if this may not be read. */
     List<LayerId> chain(GroupTables tables, VolumeState state) {
         if (epoch.isPresent()) {
             require(state.checkReader(epoch.get()), state);
             require(tables.checkHead(state, layer), state);
             return state.chain();
+        }
+        if (!contentStays && keyTag != VolumeKey.tag(state.volume().key())) {
+            // It would take ciphertext for data. Released clients retry most other codes for ever.
+            throw new MirachException(
+                    ErrorCode.CONFLICT,
+                    "this client lacks the data key of "
+                            + volume
+                            + "; encrypted volumes need Mirach 0.6.0 or later");
         }
         List<LayerId> chain = currentChain(tables, state);
         require(chain.isEmpty() ? ErrorCode.UNKNOWN_LAYER : ErrorCode.OK, state);

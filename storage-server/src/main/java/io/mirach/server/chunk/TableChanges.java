@@ -60,7 +60,8 @@ final class TableChanges {
                         order.sizeBytes(),
                         order.slotBits(),
                         0,
-                        SlotState.NEVER_MOVED);
+                        SlotState.NEVER_MOVED,
+                        order.key());
         Optional<LayerRecord> head = tables.layer(order.head());
         Optional<VolumeState> known = tables.volume(order.volume());
         if (known.isPresent()) {
@@ -70,6 +71,7 @@ final class TableChanges {
             boolean hasSlots =
                     existing.slots().version() != 0 || existing.slotBits() == order.slotBits();
             if (!hasSlots
+                    || !existing.key().equals(order.key())
                     || existing.extentBytes() != order.extentBytes()
                     || !isOwnOrGone(order.head(), order.volume())) {
                 return ErrorCode.CONFLICT;

@@ -10,6 +10,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
@@ -124,7 +125,10 @@ public final class BlockQueries {
                                 Opcode.READ,
                                 () ->
                                         ReadRequestCodec.encode(
-                                                request, true, ByteBufAllocator.DEFAULT)),
+                                                request,
+                                                true,
+                                                VolumeKey.NO_TAG,
+                                                ByteBufAllocator.DEFAULT)),
                         TIMEOUT);
     }
 

@@ -9,6 +9,7 @@ import io.mirach.model.Gateway;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
@@ -35,6 +36,7 @@ import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.CheckedOrder;
 import io.mirach.server.metadata.CommandParts;
+import io.mirach.server.metadata.KeyCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
@@ -171,6 +173,7 @@ public final class ClusterService {
         return command.level() == ClusterLevel.TRUST
                 || command instanceof TrustCommand
                 || command instanceof AuditCommand
+                || command instanceof KeyCommand
                 || command instanceof CheckedOrder;
     }
 
@@ -251,6 +254,13 @@ public final class ClusterService {
                                             clock.millis());
                             rights.requireAttach(image, volume, attach);
                             MappedSnapshots.refuseWriter(volume, request.mode());
+                            if (request.keyTag().orElse(VolumeKey.NO_TAG)
+                                    != VolumeKey.tag(VolumeKey.of(volume))) {
+                                throw new MirachException(
+                                        ErrorCode.NO_SUCH_KEY,
+                                        "this client lacks the data key of volume "
+                                                + volume.name());
+                            }
                             return orders(caller, Opcode.ATTACH)
                                     .apply(attach)
                                     .thenApply(logged -> new Epoch(logged.orThrow().id()))

@@ -16,6 +16,7 @@ import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotTree;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
@@ -91,8 +92,14 @@ final class Adoption {
                                     Optional.of(next.version())));
         }
         SlotMoves moves = mayHaveMoved ? inOnePool(state.moves(), volume) : state.moves();
+        MetaState noted = state.with(moves).with(noted(volume)).with(next, state.counters());
+        MetaState keyed =
+                VolumeKey.of(volume)
+                        .filter(any -> known.isEmpty())
+                        .map(key -> MasterKeyChanges.restored(noted, key, recovery.atMs()))
+                        .orElse(noted);
         return AttachmentChanges.toAdmit(
-                state.with(moves).with(noted(volume)), next, image.accessTo(volume.id()));
+                keyed, keyed.image().orElseThrow(), image.accessTo(volume.id()));
     }
 
     /** Else its groups would cut the tie behind the map's back, and refuse every move. */
@@ -174,6 +181,12 @@ final class Adoption {
     private Volume found() {
         HeldVolume held = newest().orElseThrow();
         findings.add("was not in the map");
+        held.key()
+                .ifPresent(
+                        key ->
+                                findings.add(
+                                        "is encrypted with the master key of project "
+                                                + key.project()));
         return new Volume(
                         stock.volume(),
                         freeName(FOUND + stock.volume().value(), image.volumes()::holderOf),
@@ -183,7 +196,7 @@ final class Adoption {
                         new LayerId(Collections.min(held.restsOn().keySet())),
                         Volume.State.CREATING,
                         recovery.atMs(),
-                        VolumeOptions.DEFAULT,
+                        VolumeKey.replace(VolumeOptions.DEFAULT, held.key()),
                         List.of(),
                         Optional.empty(),
                         IoLimits.NONE,

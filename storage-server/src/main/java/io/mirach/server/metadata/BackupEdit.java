@@ -2,15 +2,16 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Edit;
 import io.mirach.server.metadata.backup.Holds;
@@ -91,16 +92,16 @@ final class BackupEdit extends Edit {
     }
 
     @Override
-    protected VolumeId create(SavedVolume volume, List<PlacementGroupId> slots, long atMs) {
+    protected VolumeId create(SavedVolume volume, BackupChange.Target target, long atMs) {
         return new VolumeId(
                 take(
                         new VolumeCommand.CreateVolume(
                                         volume.name(),
                                         volume.sizeBytes(),
                                         Volume.DEFAULT_EXTENT_BYTES,
-                                        slots,
+                                        target.slots(),
                                         atMs,
-                                        volume.options(),
+                                        VolumeKey.replace(volume.options(), target.key()),
                                         volume.labels(),
                                         Optional.empty())
                                 .apply(state, image())));

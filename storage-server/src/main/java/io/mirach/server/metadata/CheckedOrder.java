@@ -14,7 +14,8 @@ import java.util.List;
 
 /**
  * A change that somebody ordered. One entry checks the caller's {@link Rights}, makes the change
- * and appends its audit records. A success that changed nothing gets no record.
+ * and appends its audit records. A success that changed nothing gets no record, unless it releases
+ * a data key.
  *
  * @param event without target and outcome
  * @param kept see {@link AuditLog#KEPT}
@@ -37,20 +38,32 @@ public record CheckedOrder(Caller caller, AuditEvent event, int kept, MetaComman
     @Override
     public MetaTransition apply(MetaState state, ClusterImage image) {
         MetaTransition done =
-                BackupEdit.held(change, state, Rights.apply(caller, change, state, image));
+                KeyHolds.after(
+                        change,
+                        state,
+                        BackupEdit.held(change, state, Rights.apply(caller, change, state, image)));
         ErrorCode outcome = done.reply().code();
-        if (outcome == ErrorCode.OK && done.next().equals(state)) {
+        if (outcome == ErrorCode.OK
+                && done.next().equals(state)
+                && !(change instanceof KeyCommand.ReleaseDataKey)) {
             return done;
         }
-        List<VolumeId> moved =
-                outcome == ErrorCode.OK && change instanceof MoveCommand
-                        ? CommandParts.of(change, VolumeId.class).stream()
-                                .flatMap(root -> SlotMoves.family(image, root).stream())
-                                .map(Volume::id)
-                                .toList()
-                        : List.of();
+        List<VolumeId> concerned = outcome == ErrorCode.OK ? concerned(image) : List.of();
         List<AuditEvent> events =
-                AuditEvents.of(event, image, done.next().image().orElseThrow(), moved, outcome);
+                AuditEvents.of(event, image, done.next().image().orElseThrow(), concerned, outcome);
         return new MetaTransition(done.next().audited(events, kept), done.reply());
+    }
+
+    /** The volumes that a change is about, though their records stay as they are. */
+    private List<VolumeId> concerned(ClusterImage image) {
+        if (change instanceof KeyCommand.ReleaseDataKey release) {
+            return List.of(release.volume());
+        }
+        return change instanceof MoveCommand
+                ? CommandParts.of(change, VolumeId.class).stream()
+                        .flatMap(root -> SlotMoves.family(image, root).stream())
+                        .map(Volume::id)
+                        .toList()
+                : List.of();
     }
 }

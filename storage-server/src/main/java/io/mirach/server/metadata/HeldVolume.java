@@ -1,7 +1,9 @@
 package io.mirach.server.metadata;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.LayerId;
 import io.mirach.model.Origin;
+import io.mirach.model.VolumeKey;
 import java.util.Map;
 import java.util.Optional;
 
@@ -19,7 +21,8 @@ public record HeldVolume(
         long sizeVersion,
         LayerId head,
         Map<Long, Long> restsOn,
-        Optional<Origin> origin) {
+        Optional<Origin> origin,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<VolumeKey> key) {
     public static final long NOTHING = 0;
 
     public HeldVolume {

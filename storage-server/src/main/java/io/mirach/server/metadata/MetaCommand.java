@@ -126,6 +126,16 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = MoveCommand.RetireGroups.class, name = "retire-groups"),
     @JsonSubTypes.Type(value = MoveCommand.RemovePool.class, name = "remove-pool"),
     @JsonSubTypes.Type(value = MoveCommand.RemoveGroup.class, name = "remove-group"),
+    @JsonSubTypes.Type(value = KeyCommand.AddMasterKey.class, name = "add-master-key"),
+    @JsonSubTypes.Type(
+            value = KeyCommand.AddMasterKeyVersion.class,
+            name = "add-master-key-version"),
+    @JsonSubTypes.Type(value = KeyCommand.CheckMasterKey.class, name = "check-master-key"),
+    @JsonSubTypes.Type(value = KeyCommand.EncryptProject.class, name = "encrypt-project"),
+    @JsonSubTypes.Type(value = KeyCommand.DisableMasterKey.class, name = "disable-master-key"),
+    @JsonSubTypes.Type(value = KeyCommand.EnableMasterKey.class, name = "enable-master-key"),
+    @JsonSubTypes.Type(value = KeyCommand.ShredProject.class, name = "shred-project"),
+    @JsonSubTypes.Type(value = KeyCommand.ReleaseDataKey.class, name = "release-data-key"),
     @JsonSubTypes.Type(value = AllOf.class, name = "all-of"),
     @JsonSubTypes.Type(value = UnlessRecovered.class, name = "unless-recovered"),
     @JsonSubTypes.Type(value = Guarded.class, name = "guarded"),
@@ -152,6 +162,7 @@ import io.mirach.model.ClusterImage;
 })
 public sealed interface MetaCommand
         permits NodeCommand,
+                KeyCommand,
                 DiskCommand,
                 LayoutCommand,
                 AllOf,

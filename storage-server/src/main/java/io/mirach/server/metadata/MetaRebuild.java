@@ -79,6 +79,7 @@ public record MetaRebuild(
                                         Math.max(floor, drawn.nextEpoch()),
                                         admission + 1))
                         .withHostSecrets(MetaState.EMPTY.hostSecrets())
+                        .with(old.masterKeys().disabledSince(order.timeMs()))
                         .with(
                                 new ClusterLevel(
                                         Math.max(least, old.level().inForce()),

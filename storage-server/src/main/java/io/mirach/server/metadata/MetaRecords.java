@@ -30,6 +30,8 @@ import io.mirach.raft.NewerFormatException;
 import io.mirach.server.metadata.alert.AlertState;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
+import io.mirach.server.metadata.key.MasterKey;
+import io.mirach.server.metadata.key.MasterKeys;
 import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.store.MetaStore;
 import java.io.IOException;
@@ -61,7 +63,7 @@ import org.pcollections.TreePMap;
  * snapshot/VOLUME-ID/ID from level 2 on; below it, they are a part of their volume
  * recovery  finding/VOLUME-ID  after a recovery of the meta group
  * event/NUMBER  event-state/KEY  host-secrets/SUBSYSTEM  from level 5 on
- * alert/NAME           from level 6 on
+ * alert/NAME  master-key/NAME  from level 6 on
  * </pre>
  *
  * Values are JSON. {@link SecurityRecords}, {@link BackupRecords} and {@link MoveRecords} have
@@ -79,6 +81,7 @@ final class MetaRecords {
     private static final String EVENT_STATE = "event-state";
     private static final String HOST_SECRETS = "host-secrets";
     private static final String ALERT = "alert";
+    private static final String MASTER_KEY = "master-key";
 
     /** The record under {@code state}. */
     private record Head(
@@ -151,6 +154,8 @@ final class MetaRecords {
                 .between(EVENT_STATE, from.events().states(), to.events().states());
         new Changes(puts, deletes).between(HOST_SECRETS, from.hostSecrets(), to.hostSecrets());
         new Changes(puts, deletes).between(ALERT, from.alerts(), to.alerts());
+        new Changes(puts, deletes)
+                .between(MASTER_KEY, from.masterKeys().byName(), to.masterKeys().byName());
         MoveRecords.between(from.moves(), to.moves(), new Changes(puts, deletes));
         SecurityRecords.between(from, to, new Changes(puts, deletes));
         BackupRecords.between(from.backups(), to.backups(), new Changes(puts, deletes));
@@ -309,6 +314,7 @@ final class MetaRecords {
         private final SecurityRecords security = new SecurityRecords();
         private Backups backups = Backups.NONE;
         private SlotMoves moves = SlotMoves.NONE;
+        private MasterKeys masterKeys = MasterKeys.NONE;
 
         void add(String key, byte[] value) {
             String[] parts = key.split("/", 3);
@@ -339,6 +345,7 @@ final class MetaRecords {
                 case HOST_SECRETS ->
                         hostSecrets.put(UUID.fromString(parts[1]), read(value, HostSecrets.class));
                 case ALERT -> alerts.put(parts[1], read(value, AlertState.class));
+                case MASTER_KEY -> masterKeys = masterKeys.with(read(value, MasterKey.class));
                 case "node" -> {
                     StorageNode node = read(value, StorageNode.class);
                     nodes.put(node.name(), node);
@@ -428,7 +435,8 @@ final class MetaRecords {
                     new EventLog(TreePMap.from(events), TreePMap.from(eventStates)),
                     TreePMap.from(hostSecrets),
                     TreePMap.from(alerts),
-                    moves);
+                    moves,
+                    masterKeys);
         }
     }
 

@@ -10,6 +10,7 @@ import io.mirach.server.metadata.audit.AuditEvents;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
+import io.mirach.server.metadata.key.MasterKeys;
 import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.metadata.trust.Security;
 import java.util.Collections;
@@ -46,7 +47,8 @@ public record MetaState(
         EventLog events,
         PMap<UUID, HostSecrets> hostSecrets,
         PMap<String, AlertState> alerts,
-        SlotMoves moves) {
+        SlotMoves moves,
+        MasterKeys masterKeys) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -86,7 +88,8 @@ public record MetaState(
                     EventLog.EMPTY,
                     TreePMap.empty(),
                     TreePMap.empty(),
-                    SlotMoves.NONE);
+                    SlotMoves.NONE,
+                    MasterKeys.NONE);
 
     public MetaState {
         Objects.requireNonNull(image, "image");
@@ -107,7 +110,8 @@ public record MetaState(
                 events,
                 hostSecrets,
                 alerts,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState with(Backups next) {
@@ -123,7 +127,8 @@ public record MetaState(
                 events,
                 hostSecrets,
                 alerts,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState with(Security next) {
@@ -139,7 +144,8 @@ public record MetaState(
                 events,
                 hostSecrets,
                 alerts,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState with(AuditLog next) {
@@ -155,7 +161,8 @@ public record MetaState(
                 events,
                 hostSecrets,
                 alerts,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState with(EventLog next) {
@@ -171,13 +178,25 @@ public record MetaState(
                 next,
                 hostSecrets,
                 alerts,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState withHostSecrets(PMap<UUID, HostSecrets> next) {
         return new MetaState(
-                image, counters, level, receipts, security, audit, recovery, backups, events, next,
-                alerts, moves);
+                image,
+                counters,
+                level,
+                receipts,
+                security,
+                audit,
+                recovery,
+                backups,
+                events,
+                next,
+                alerts,
+                moves,
+                masterKeys);
     }
 
     MetaState withAlerts(PMap<String, AlertState> next) {
@@ -193,7 +212,8 @@ public record MetaState(
                 events,
                 hostSecrets,
                 next,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState with(SlotMoves next) {
@@ -209,6 +229,24 @@ public record MetaState(
                 events,
                 hostSecrets,
                 alerts,
+                next,
+                masterKeys);
+    }
+
+    MetaState with(MasterKeys next) {
+        return new MetaState(
+                image,
+                counters,
+                level,
+                receipts,
+                security,
+                audit,
+                recovery,
+                backups,
+                events,
+                hostSecrets,
+                alerts,
+                moves,
                 next);
     }
 
@@ -234,7 +272,8 @@ public record MetaState(
                 events,
                 hostSecrets,
                 alerts,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState with(ClusterLevel next) {
@@ -250,7 +289,8 @@ public record MetaState(
                 events,
                 hostSecrets,
                 alerts,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState with(Map<String, Receipt> next) {
@@ -266,7 +306,8 @@ public record MetaState(
                 events,
                 hostSecrets,
                 alerts,
-                moves);
+                moves,
+                masterKeys);
     }
 
     MetaState withoutReceipt(Receipt.Kind kind, long id) {

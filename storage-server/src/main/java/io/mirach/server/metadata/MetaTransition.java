@@ -20,7 +20,12 @@ public record MetaTransition(MetaState next, MetaReply reply) {
         }
         MetaTransition done =
                 MoveChanges.followingVolumes(
-                        state, BackupEdit.held(command, state, command.apply(state, image.get())));
+                        state,
+                        KeyHolds.after(
+                                command,
+                                state,
+                                BackupEdit.held(
+                                        command, state, command.apply(state, image.get()))));
         return Revisions.raisedWithUsers(
                 state, HostChanges.withoutUnusedSecrets(image.get(), done));
     }

@@ -3,8 +3,10 @@ package io.mirach.server.metadata;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -79,6 +81,8 @@ public final class Rights {
             image.volumes()
                     .find(attach.volume())
                     .ifPresent(volume -> requireAttach(caller, image, volume, attach));
+        } else if (command instanceof KeyCommand.ReleaseDataKey release) {
+            requireDataKey(caller, image, release.volume());
         } else if (command instanceof AccessCommand.SetExport order) {
             TrustRules.requireGateway(
                     caller,
@@ -129,5 +133,23 @@ public final class Rights {
                                     + " --gateway "
                                     + ShellWord.of(attach.gateway()));
         }
+    }
+
+    /** Fails unless the caller may attach the volume or read its snapshots. */
+    public static Volume requireDataKey(Caller caller, ClusterImage image, VolumeId id) {
+        Volume volume =
+                image.volumes()
+                        .find(id)
+                        .filter(found -> caller.sees(image, found))
+                        .orElseThrow(() -> Confinement.noSuchVolume(id));
+        boolean isPath =
+                caller.role() == Role.GATEWAY
+                        && image.accessTo(id).hostsAt(caller.name()).findAny().isPresent();
+        if (!isPath && !caller.mayRead(image, volume)) {
+            throw new MirachException(
+                    ErrorCode.FORBIDDEN,
+                    caller.described() + " is not assigned to serve volume " + volume.name());
+        }
+        return volume;
     }
 }

@@ -73,7 +73,7 @@ public final class ClusterMember implements AutoCloseable {
 
     private final NodeIdentity identity;
     private final Deque<Runnable> opened;
-    private final MemberThreads threads = new MemberThreads();
+    private final MemberThreads threads;
     private final ClusterLinks links;
     private final MetaGroup meta;
     private final MetaServices metaServices;
@@ -104,6 +104,7 @@ public final class ClusterMember implements AutoCloseable {
         this.opened = opened;
         StorageNode self = identity.asStorageNode();
         UUID clusterId = identity.membership().orElseThrow().clusterId();
+        this.threads = new MemberThreads(environment.keyService(config.security()));
         opened.push(threads::close);
         EventLoops loops = environment.startLoops(config.eventLoops());
         opened.push(loops::close);

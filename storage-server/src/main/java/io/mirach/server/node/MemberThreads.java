@@ -1,6 +1,7 @@
 package io.mirach.server.node;
 
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.keys.KeyService;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.List;
@@ -28,6 +29,12 @@ final class MemberThreads implements AutoCloseable {
                     new LinkedBlockingQueue<>(),
                     new DefaultThreadFactory("mirach-forward", true));
 
+    final KeyService keyService;
+
+    MemberThreads(KeyService keyService) {
+        this.keyService = keyService;
+    }
+
     private static ScheduledExecutorService thread(String name) {
         return Scheduler.timer(new DefaultThreadFactory(name, true));
     }
@@ -38,6 +45,7 @@ final class MemberThreads implements AutoCloseable {
                 List.of(reconcile, node, map, count, keys, history, events, probes, forwarding)) {
             thread.shutdownNow();
         }
+        keyService.close();
     }
 
     @Override

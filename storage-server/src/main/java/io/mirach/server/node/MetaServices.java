@@ -16,6 +16,9 @@ import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.observation.HeartbeatReply;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.history.Recorder;
+import io.mirach.server.keys.DataKeyRequests;
+import io.mirach.server.keys.KeyProbes;
+import io.mirach.server.keys.KeyService;
 import io.mirach.server.maintenance.Certification;
 import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.MissedDeletions;
@@ -36,6 +39,7 @@ import io.mirach.server.recovery.Stocktaking;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +65,8 @@ final class MetaServices implements MetadataStateMachine.Listener {
     private final Reconciler reconciler;
     private final boolean feedsSyslog;
     private final Executor keys;
+    private final KeyService keyService;
+    private final KeyProbes keyProbes;
 
     MetaServices(
             NodeConfig config,
@@ -68,6 +74,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
             ClusterLinks links,
             MetaGroup meta,
             MemberThreads threads) {
+        this.keyService = threads.keyService;
         this.links = links;
         this.feedsSyslog = config.security().auditSyslog().isPresent();
         this.keys = threads.keys;
@@ -75,6 +82,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
         this.observations =
                 new NodeObservations(
                         Scheduler::nanoTime, () -> links.map().topology().nodes().size());
+        this.keyProbes = new KeyProbes(keyService, observations, links.connections());
         this.terms = new AttachmentTerms(config.attachmentTerm(), Scheduler::nanoTime);
         GroupOrders groupOrders = new GroupOrders(links.routing());
         Verification verification =
@@ -161,17 +169,27 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         lastAnswer,
                         links.connections(),
                         feedsSyslog,
-                        links.security().clock()));
+                        links.security().clock(),
+                        keyService));
     }
 
     Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
-        return service.handlers(refusals);
+        Map<Opcode, RequestHandler> handlers = new EnumMap<>(service.handlers(refusals));
+        handlers.putAll(
+                new DataKeyRequests(
+                                meta,
+                                keyService,
+                                observations.keyTroubles(),
+                                links.security().clock())
+                        .handlers(refusals));
+        return handlers;
     }
 
     private List<Step> plan() {
         // By one state: its moves say which groups get the orders that its map asks for.
         MetaState state = meta.state();
         stocktaking.tend(state, observations);
+        keyProbes.tend(state);
         return state.image().isEmpty() ? List.of() : leadership.plan(state);
     }
 

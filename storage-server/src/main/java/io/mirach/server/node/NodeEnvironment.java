@@ -11,12 +11,15 @@ import io.mirach.raft.RaftHost;
 import io.mirach.raft.ratis.RatisHost;
 import io.mirach.server.alert.Courier;
 import io.mirach.server.alert.NetworkCourier;
+import io.mirach.server.keys.KeyService;
+import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.server.transport.NativeServer;
 import io.mirach.server.transport.NativeServerConfig;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -42,6 +45,10 @@ class NodeEnvironment {
 
     RaftHost.Factory raft() {
         return RatisHost::start;
+    }
+
+    KeyService keyService(SecurityConfig config) {
+        return new KeyService(config.transit(), new SecureRandom());
     }
 
     Courier courier() {

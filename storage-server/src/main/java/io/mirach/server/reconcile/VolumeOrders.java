@@ -11,6 +11,7 @@ import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
 import java.util.ArrayList;
@@ -39,7 +40,8 @@ public final class VolumeOrders {
                         SlotBits.slots(SlotBits.in(volume, group)).boxed().toList(),
                         volume.firstLayer(),
                         volume.origin().map(Origin::snapshot),
-                        volume.tree().lowestBase()));
+                        volume.tree().lowestBase(),
+                        VolumeKey.of(volume)));
         for (Sealing seal : volume.seals()) {
             orders.add(GroupOrder.SealLayer.of(group, volume.id(), seal));
         }

@@ -17,6 +17,7 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.map.NodeAddresses;
+import io.mirach.server.metadata.key.MasterKeys;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBuf;
@@ -190,6 +191,9 @@ public final class VolumeGuard {
                                 "this node does not have the whole cluster map");
                     }
                     check(map.image(), question.caller(), question.use());
+                    if (question.use().epoch() == 0) {
+                        requireEnabledKey(map.image(), meta.state().masterKeys(), question.use());
+                    }
                 });
     }
 
@@ -233,6 +237,15 @@ public final class VolumeGuard {
             throw new MirachException(
                     ErrorCode.FORBIDDEN,
                     caller.described() + " may not use volume " + use.volume());
+        }
+    }
+
+    /** A reader may have had the data key since before. */
+    private static void requireEnabledKey(ClusterImage image, MasterKeys keys, BlockUse use) {
+        try {
+            image.volumes().find(new VolumeId(use.volume())).ifPresent(keys::requireEnabled);
+        } catch (MirachException e) {
+            throw new MirachException(ErrorCode.FENCED, String.valueOf(e.getMessage()), e);
         }
     }
 

@@ -4,10 +4,12 @@ import io.mirach.model.trust.Caller;
 import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.access.ProjectAdmin;
 import io.mirach.server.admin.alert.AlertAdmin;
+import io.mirach.server.admin.backup.KeyAdmin;
 import io.mirach.server.admin.gateway.AccessAdmin;
 import io.mirach.server.admin.gateway.GatewayAdmin;
 import io.mirach.server.admin.gateway.HostAdmin;
 import io.mirach.server.admin.health.StatusAdmin;
+import io.mirach.server.admin.key.MasterKeyAdmin;
 import io.mirach.server.admin.node.DiskAdmin;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.admin.node.RecoveryAdmin;
@@ -81,6 +83,14 @@ public final class SimulatedApi {
 
     public MoveAdmin moves() {
         return admin.moveAdmin();
+    }
+
+    public MasterKeyAdmin masterKeys() {
+        return admin.masterKeyAdmin();
+    }
+
+    public KeyAdmin keys() {
+        return admin.keyAdmin();
     }
 
     public AlertAdmin alerts() {

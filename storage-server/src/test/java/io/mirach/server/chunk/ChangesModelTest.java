@@ -201,6 +201,7 @@ class ChangesModelTest {
                         Commands.allSlots(),
                         guest.head,
                         parent,
+                        Optional.empty(),
                         Optional.empty()));
         order(new GroupOrder.Admit(PG, guest.volume, 1, List.of(EPOCH), List.of()));
         guests.add(guest);

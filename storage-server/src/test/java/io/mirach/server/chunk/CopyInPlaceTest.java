@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.TestRecords;
@@ -195,7 +196,11 @@ class CopyInPlaceTest {
 
             var head =
                     new ReadTarget(
-                            Commands.VOLUME, Optional.of(Commands.EPOCH), Commands.HEAD, false);
+                            Commands.VOLUME,
+                            Optional.of(Commands.EPOCH),
+                            Commands.HEAD,
+                            false,
+                            VolumeKey.NO_TAG);
             var read = new DataRead(head, 1, 1, ByteBufAllocator.DEFAULT).untilSteady(away.machine);
             int bytes = read.data().readableBytes();
             read.data().release();
@@ -271,7 +276,12 @@ class CopyInPlaceTest {
 
         assertThatThrownBy(() -> away.follow(leader)).hasMessageContaining("mixed");
         var head =
-                new ReadTarget(Commands.VOLUME, Optional.of(Commands.EPOCH), Commands.HEAD, false);
+                new ReadTarget(
+                        Commands.VOLUME,
+                        Optional.of(Commands.EPOCH),
+                        Commands.HEAD,
+                        false,
+                        VolumeKey.NO_TAG);
         assertThatThrownBy(
                         () -> new DataRead(head, 0, 1, ByteBufAllocator.DEFAULT).run(away.machine))
                 .hasMessageContaining("catching up");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
@@ -68,6 +69,7 @@ class LateReadersTest {
                                     Commands.allSlots(),
                                     head,
                                     Optional.of(Commands.HEAD.value()),
+                                    Optional.empty(),
                                     Optional.empty())),
                     Commands.admit(clone, 1, Commands.EPOCH),
                     Commands.write(
@@ -93,7 +95,8 @@ class LateReadersTest {
     }
 
     private int firstByte(VolumeId volume, LayerId head) {
-        ReadTarget target = new ReadTarget(volume, Optional.of(Commands.EPOCH), head, false);
+        ReadTarget target =
+                new ReadTarget(volume, Optional.of(Commands.EPOCH), head, false, VolumeKey.NO_TAG);
         ByteBuf data = new DataRead(target, 0, 1, UNTRACED).untilSteady(replica.machine).data();
         try {
             return data.isReadable() ? data.readByte() : 0;

@@ -227,6 +227,7 @@ final class LayerRun implements AutoCloseable {
                                 Commands.allSlots(),
                                 head,
                                 Optional.of(snapshot),
+                                Optional.empty(),
                                 Optional.empty())));
         apply(Commands.admit(volume, 1, Commands.EPOCH));
         guests.add(new Guest(volume, head, parent.snapshots.get(snapshot).copy()));

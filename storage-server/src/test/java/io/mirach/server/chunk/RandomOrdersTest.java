@@ -93,7 +93,8 @@ class RandomOrdersTest {
                                     random.nextInt(3) == 0
                                             ? Optional.of(number())
                                             : Optional.empty(),
-                                    base()));
+                                    base(),
+                                    Optional.empty()));
             case 2 -> Commands.drop(volume());
             case 3 -> Commands.admit(volume(), number(), epochs(), epochs());
             case 4, 5 ->

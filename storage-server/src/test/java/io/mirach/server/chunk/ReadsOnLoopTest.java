@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Block;
 import io.mirach.model.Epoch;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.data.ReadReply;
 import io.netty.buffer.ByteBufAllocator;
@@ -143,7 +144,12 @@ class ReadsOnLoopTest {
     @Test
     void aReadThatOutlastsItsDataDirOpensNoFile() {
         var target =
-                new ReadTarget(Commands.VOLUME, Optional.of(Commands.EPOCH), Commands.HEAD, false);
+                new ReadTarget(
+                        Commands.VOLUME,
+                        Optional.of(Commands.EPOCH),
+                        Commands.HEAD,
+                        false,
+                        VolumeKey.NO_TAG);
         var work = new DataRead(target, 5, 1, ByteBufAllocator.DEFAULT);
         DataRead.Begun begun = work.begin(served.replica.machine);
         served.replica.close();

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.model.BlockRange;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
@@ -347,6 +348,7 @@ class SlotMoveTest extends TwoGroups {
                         List.of(0, 1),
                         CLONE_HEAD,
                         Optional.of(HEAD.value()),
+                        Optional.empty(),
                         Optional.empty());
         ok(source, order(new SlotOrder.OpenWhole(PG, CLONE, MOVE - 1, 0b011, List.of(opening))));
         ok(source, placing(0b001), purging(HEAD));
@@ -380,7 +382,7 @@ class SlotMoveTest extends TwoGroups {
 
     private static List<BlockRange> status(Replica group, OptionalLong slotBits) {
         return new StatusRead(
-                        new ReadTarget(VOLUME, Optional.empty(), HEAD, true),
+                        new ReadTarget(VOLUME, Optional.empty(), HEAD, true, VolumeKey.NO_TAG),
                         new BlockStatusRequest(
                                 PG,
                                 VOLUME,

@@ -90,7 +90,8 @@ public final class TableCosts {
                             1L << 40,
                             -1L,
                             0,
-                            SlotState.NEVER_MOVED));
+                            SlotState.NEVER_MOVED,
+                            Optional.empty()));
         }
         return new StoredTables(records, layers, named, List.of());
     }

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GroupOrder;
@@ -70,6 +71,7 @@ abstract class TwoGroups {
                         List.of(slots),
                         head,
                         parent,
+                        Optional.empty(),
                         Optional.empty()));
     }
 
@@ -109,7 +111,7 @@ abstract class TwoGroups {
 
     static DataRead reading(LayerId version, long block) {
         return new DataRead(
-                new ReadTarget(VOLUME, Optional.empty(), version, true),
+                new ReadTarget(VOLUME, Optional.empty(), version, true, VolumeKey.NO_TAG),
                 block,
                 1,
                 ByteBufAllocator.DEFAULT);

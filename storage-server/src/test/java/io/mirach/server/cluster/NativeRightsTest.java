@@ -233,6 +233,7 @@ class NativeRightsTest {
                 false,
                 0,
                 ClusterLevel.TOLD,
+                Optional.empty(),
                 Optional.empty());
     }
 

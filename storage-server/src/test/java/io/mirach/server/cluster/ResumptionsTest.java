@@ -55,7 +55,8 @@ class ResumptionsTest {
                         false,
                         0,
                         ClusterLevel.TOLD,
-                        Optional.of(place));
+                        Optional.of(place),
+                        Optional.empty());
         List<Epoch> over =
                 new Resumptions(runs, terms)
                         .over(request, log.state().image().orElseThrow().accessTo(VOLUME));

@@ -17,6 +17,7 @@ import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.key.MasterKeys;
 import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
@@ -174,7 +175,8 @@ class MissedDeletionsTest {
                         state.events(),
                         MetaState.EMPTY.hostSecrets(),
                         MetaState.EMPTY.alerts(),
-                        SlotMoves.NONE);
+                        SlotMoves.NONE,
+                        MasterKeys.NONE);
         tend();
         assertThat(orders).isEmpty();
     }

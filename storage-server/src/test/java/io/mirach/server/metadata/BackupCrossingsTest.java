@@ -65,7 +65,8 @@ class BackupCrossingsTest {
                                 Optional.of(volume),
                                 "db",
                                 "default",
-                                MetaFixtures.slots())),
+                                MetaFixtures.slots(),
+                                Optional.empty())),
                 0);
     }
 

@@ -230,7 +230,12 @@ class BackupHistoriesTest {
                         0,
                         false);
         return new BackupChange.Target(
-                backup, old, "n" + index + site.nowMs, "default", MetaFixtures.slots());
+                backup,
+                old,
+                "n" + index + site.nowMs,
+                "default",
+                MetaFixtures.slots(),
+                Optional.empty());
     }
 
     private void backUp(Schedule schedule) {

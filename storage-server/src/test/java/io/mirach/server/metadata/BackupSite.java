@@ -202,7 +202,8 @@ final class BackupSite {
                                                                 existing,
                                                                 "copy-" + each.volume().name(),
                                                                 "default",
-                                                                MetaFixtures.slots()))
+                                                                MetaFixtures.slots(),
+                                                                Optional.empty()))
                                         .toList(),
                                 nowMs));
         settle();

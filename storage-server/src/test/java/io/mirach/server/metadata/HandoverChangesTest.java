@@ -94,7 +94,8 @@ class HandoverChangesTest {
                                                 Optional.empty(),
                                                 "copy",
                                                 "far",
-                                                MetaFixtures.slots())),
+                                                MetaFixtures.slots(),
+                                                Optional.empty())),
                                 paris.nowMs));
         paris.settle();
         paris.apply(standby, first);

@@ -26,7 +26,13 @@ class MetaRebuildTest {
     private static final VolumeId DB = new VolumeId(1);
     private static final HeldVolume HELD =
             new HeldVolume(
-                    4 << 20, 1 << 30, 0, new LayerId(2), Map.of(1L, 0L, 2L, 1L), Optional.empty());
+                    4 << 20,
+                    1 << 30,
+                    0,
+                    new LayerId(2),
+                    Map.of(1L, 0L, 2L, 1L),
+                    Optional.empty(),
+                    Optional.empty());
 
     private static MetaState rebuilt(MetaState survivor, Optional<Trust> newest) {
         return rebuilt(survivor, survivor, newest);

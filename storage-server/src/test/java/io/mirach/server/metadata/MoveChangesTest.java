@@ -300,6 +300,7 @@ class MoveChangesTest {
                         0,
                         known.head(),
                         Map.of(SNAPSHOT, HeldVolume.NOTHING, known.head().value(), SNAPSHOT),
+                        Optional.empty(),
                         Optional.empty());
         log(
                 new RecoveryCommand.AdoptVolume(

@@ -102,7 +102,8 @@ class PoolChangesTest {
                                                         Optional.empty(),
                                                         "back",
                                                         "default",
-                                                        SLOTS)),
+                                                        SLOTS,
+                                                        Optional.empty())),
                                         0)))) {
             assertThat(site.log(more).code()).as("%s", more).isEqualTo(ErrorCode.OVER_QUOTA);
         }

@@ -174,7 +174,8 @@ class RecoveredFieldsTest {
                         NUMBER,
                         HEAD,
                         Map.of(NUMBER, 0L, HEAD.value(), NUMBER),
-                        Optional.of(new Origin(VOLUME, NUMBER, true)));
+                        Optional.of(new Origin(VOLUME, NUMBER, true)),
+                        Optional.empty());
         MetaCommand adoption =
                 new RecoveryCommand.AdoptVolume(VOLUME, Map.of(GROUP, -1L), List.of(held));
 

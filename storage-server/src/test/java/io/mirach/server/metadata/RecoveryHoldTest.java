@@ -81,7 +81,7 @@ class RecoveryHoldTest {
         }
 
         void restore(String source) {
-            new FollowerAdmin(desk, pool -> MetaFixtures.slots())
+            new FollowerAdmin(desk, pool -> MetaFixtures.slots(), project -> Optional.empty())
                     .restore(
                             new BackupRestoreRequest(
                                     "paris",

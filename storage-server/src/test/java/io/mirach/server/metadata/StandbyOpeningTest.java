@@ -93,7 +93,8 @@ class StandbyOpeningTest {
                 new MetaLeader(map, meta, observations, null, null, clock, null)
                         .as(Caller.anyone(""), "POST");
         BackupDesk desk = new BackupDesk(leader, new Dispatch(meta, map, clock));
-        return new FollowerAdmin(desk, pool -> MetaFixtures.slots()).standbys();
+        return new FollowerAdmin(desk, pool -> MetaFixtures.slots(), project -> Optional.empty())
+                .standbys();
     }
 
     @Test

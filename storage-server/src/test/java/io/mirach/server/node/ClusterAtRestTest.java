@@ -368,6 +368,7 @@ class ClusterAtRestTest {
                                                 false,
                                                 0,
                                                 ClusterLevel.TOLD,
+                                                Optional.empty(),
                                                 Optional.empty()),
                                         ByteBufAllocator.DEFAULT))
                         .thenAccept(ByteBuf::release);

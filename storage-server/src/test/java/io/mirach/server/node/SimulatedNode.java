@@ -2,6 +2,7 @@ package io.mirach.server.node;
 
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeView;
+import io.mirach.backup.key.KeyWrapper;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
@@ -16,6 +17,7 @@ import io.mirach.raft.RaftHost;
 import io.mirach.server.admin.SimulatedApi;
 import io.mirach.server.alert.Courier;
 import io.mirach.server.chunk.service.ChunkServiceConfig;
+import io.mirach.server.keys.KeyService;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.node.config.DeviceClasses;
@@ -46,6 +48,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executors;
@@ -69,6 +72,7 @@ public final class SimulatedNode {
     private final Map<UUID, Path> disks = new LinkedHashMap<>();
     private final Map<Path, SimulatedDisk> devices;
     private final Set<Path> toWipe = new HashSet<>();
+    private Optional<KeyWrapper> keyService = Optional.empty();
     private SimulatedProcess process;
     private NodeIdentity identity;
     private NodeSecurity security;
@@ -224,20 +228,13 @@ public final class SimulatedNode {
     /** For the holder of the token with that digest, or else for the administrator. */
     public SimulatedApi api(Optional<String> token, String action) {
         Authenticator judge = security.authenticator();
-        Caller caller =
-                token.map(digest -> judge.ofToken(digest, "tenant"))
-                        .orElse(Caller.anyone("operator"));
+        Caller caller = token.map(digest -> judge.ofToken(digest, "tenant")).orElse(operator());
         judge.require(caller, Permission.LOCATE, action);
         return new SimulatedApi(member.orElseThrow().admin().admin(), caller, action);
     }
 
     public void recoverMetaGroup() {
-        process.call(
-                () ->
-                        member.orElseThrow()
-                                .admin()
-                                .recovery()
-                                .recover(Caller.anyone("operator"), "recover"));
+        process.call(() -> member.orElseThrow().admin().recovery().recover(operator(), "recover"));
     }
 
     public void crash() {
@@ -260,6 +257,17 @@ public final class SimulatedNode {
         raft.loseDisk(dataDir);
     }
 
+    /**
+     * From its next start on. The cluster then enforces authentication, so the operator is root.
+     */
+    public void useKeyService(KeyWrapper service) {
+        keyService = Optional.of(service);
+    }
+
+    private Caller operator() {
+        return keyService.isPresent() ? Caller.local("root", name()) : Caller.anyone("operator");
+    }
+
     private final class Environment extends NodeEnvironment {
         private final SimulatedThread loop = process.newThread();
 
@@ -273,6 +281,12 @@ public final class SimulatedNode {
         RaftHost.Factory raft() {
             return (host, machines, leases, failures, backfills) ->
                     raft.start(host, diskOf(host.peerId()), machines, leases, failures, backfills);
+        }
+
+        @Override
+        KeyService keyService(SecurityConfig unused) {
+            return new KeyService(
+                    keyService, new Random(keyService.isPresent() ? world.random().nextLong() : 0));
         }
 
         @Override

@@ -38,6 +38,7 @@ import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
+import io.mirach.server.metadata.key.MasterKeys;
 import io.mirach.server.metadata.move.SlotMoves;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -166,7 +167,8 @@ public final class MapCosts {
                 EventLog.EMPTY,
                 MetaState.EMPTY.hostSecrets(),
                 MetaState.EMPTY.alerts(),
-                SlotMoves.NONE);
+                SlotMoves.NONE,
+                MasterKeys.NONE);
     }
 
     private void measure() throws Exception {

@@ -20,6 +20,7 @@ import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
+import io.mirach.server.metadata.key.MasterKeys;
 import io.mirach.server.metadata.move.SlotMoves;
 import io.mirach.server.placement.SlotAssignment;
 import io.mirach.server.placement.Step;
@@ -144,6 +145,7 @@ public final class ScheduledWeeks {
                 EventLog.EMPTY,
                 MetaState.EMPTY.hostSecrets(),
                 MetaState.EMPTY.alerts(),
-                SlotMoves.NONE);
+                SlotMoves.NONE,
+                MasterKeys.NONE);
     }
 }

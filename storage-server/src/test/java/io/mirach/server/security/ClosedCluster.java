@@ -10,6 +10,7 @@ import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.MachineJoin;
 import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.backup.key.KeyWrapper;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
@@ -59,6 +60,12 @@ final class ClosedCluster implements AutoCloseable {
      * @param count nodes beyond the third are started, and do not join
      */
     ClosedCluster(Path folder, int count, Optional<NodeAddress> syslog) throws IOException {
+        this(folder, count, syslog, Optional.empty());
+    }
+
+    ClosedCluster(
+            Path folder, int count, Optional<NodeAddress> syslog, Optional<KeyWrapper> transit)
+            throws IOException {
         this(
                 folder,
                 new InProcessCluster(
@@ -74,7 +81,8 @@ final class ClosedCluster implements AutoCloseable {
                                                                 Optional.of(
                                                                         folder.resolve(
                                                                                 config.name())),
-                                                                syslog))));
+                                                                syslog,
+                                                                transit))));
         nodes.startAll();
         List<String> codes = atSocket(0).found(new FoundRequest(3, 3)).codes();
         assertThat(atSocket(1).joinNode(new NodeJoinRequest(codes.get(0))).missingNodes())

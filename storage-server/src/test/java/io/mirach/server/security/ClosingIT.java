@@ -67,6 +67,7 @@ class ClosingIT {
                                                                 Optional.of(
                                                                         folder.resolve(
                                                                                 config.name())),
+                                                                Optional.empty(),
                                                                 Optional.empty())));
                 nodes.start(node);
             }

@@ -8,6 +8,8 @@ import io.mirach.admin.DryRunRequest;
 import io.mirach.admin.DryRunRequest.Call;
 import io.mirach.admin.Routes;
 import io.mirach.admin.access.GrantRequest;
+import io.mirach.admin.key.MasterKeyClient;
+import io.mirach.admin.key.MasterKeyView;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
@@ -26,6 +28,7 @@ import io.mirach.server.admin.BackupExamples;
 import io.mirach.server.admin.http.InnerRequest;
 import io.mirach.server.admin.http.Route;
 import io.mirach.server.alert.WebhookServer;
+import io.mirach.server.simulation.Vault;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Pem;
 import java.io.IOException;
@@ -123,6 +126,7 @@ class DryRunIT {
             """;
 
     private final Set<Route> tried = new HashSet<>();
+    private final Vault vault = new Vault(() -> {});
     private Path folder;
     private ClosedCluster cluster;
     private HttpClient http;
@@ -133,7 +137,7 @@ class DryRunIT {
     @BeforeAll
     void start(@TempDir Path temporary) throws IOException {
         folder = temporary;
-        cluster = new ClosedCluster(folder, 3, Optional.empty());
+        cluster = new ClosedCluster(folder, 3, Optional.empty(), Optional.of(vault));
         admin = cluster.admin().credentials();
         dora = cluster.user(Role.ADMIN, "dora");
         http = admin.newHttpClient().build();
@@ -183,6 +187,7 @@ class DryRunIT {
             UUID disk = new DiskClient(cluster.admin()).of("node-1").get(0).id().orElseThrow();
             follow(session, MORE.replace("DISK", disk.toString()).replace("HOOK", hook.url("/")));
             assertThat(hook.requests).as("only the real test sends").hasSize(3);
+            encryptAndShred(session);
         }
 
         assertThat(CHANGING)
@@ -197,6 +202,32 @@ class DryRunIT {
         assertThat(events)
                 .filteredOn(event -> event.actor().equals("dora"))
                 .allMatch(event -> event.outcome().contains("FORBIDDEN"));
+    }
+
+    private void encryptAndShred(BackupExamples session) throws IOException {
+        String key = WrappedKey.MASTER + "-" + "1".repeat(32);
+        vault.addVersion(key);
+        follow(
+                session,
+                """
+        POST /v1/projects/bank {}
+        POST /v1/master-keys {"name": "MASTER", "project": "bank"}
+        POST /v1/master-keys/MASTER/rotate
+        """
+                        .replace("MASTER", key));
+        MasterKeyClient keys = new MasterKeyClient(cluster.admin());
+        follow(
+                session,
+                """
+        POST /v1/master-keys/MASTER/check {"plain": "PLAIN"}
+        POST /v1/projects/bank/encrypt
+        POST /v1/master-keys/MASTER/disable
+        POST /v1/master-keys/MASTER/enable
+        POST /v1/projects/bank/shred {"now": true}
+        """
+                        .replace("MASTER", key)
+                        .replace("PLAIN", Vault.plainOf(keys.all().get(0).sample())));
+        assertThat(keys.all().get(0).state()).isEqualTo(MasterKeyView.State.SHREDDING);
     }
 
     private void follow(BackupExamples session, String examples) throws IOException {

@@ -13,6 +13,7 @@ import io.mirach.admin.access.ClientView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.key.MasterKeyCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.client.transport.EventLoops;
@@ -158,6 +159,7 @@ final class PermissionTable {
                         BackupPaths.class,
                         PoolClient.class,
                         MoveClient.class,
+                        MasterKeyCalls.class,
                         AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));

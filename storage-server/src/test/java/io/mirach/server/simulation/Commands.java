@@ -40,6 +40,8 @@ final class Commands {
                     add-alert remove-alert test-alert alert-tested alert-begun alert-attempted
                     OpenWhole BeginMove Freeze Place StopMoves PutPage PutWindows Open Purge
                     begin-move advance-move change-pool retire-groups remove-pool remove-group
+                    add-master-key add-master-key-version check-master-key encrypt-project
+                    disable-master-key enable-master-key shred-project release-data-key
                     """);
 
     /** They need HTTP, keys, a gateway process, a backup store or an older level. */

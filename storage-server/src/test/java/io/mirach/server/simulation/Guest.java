@@ -12,6 +12,7 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -53,12 +54,13 @@ final class Guest {
         this.world = cluster.world;
         this.model = cluster.model;
         this.process = new SimulatedProcess(world, name);
+        Caller caller = cluster.isEncrypted ? cluster.newOperator(name) : Caller.anyone(name);
         this.client =
                 process.call(
                         () ->
                                 Scheduler.join(
                                         SimulatedClients.connect(
-                                                name,
+                                                caller,
                                                 cluster.network,
                                                 process.newThread(),
                                                 cluster::map)));
@@ -373,6 +375,7 @@ final class Guest {
                     switch (FutureFailure.named(e).code()) {
                         case FENCED, NO_SUCH_VOLUME, NO_SUCH_SNAPSHOT ->
                                 accessHasEnded.getAsBoolean()
+                                        || cluster.wasKeyDisabledSince(attachedNanos)
                                         || !cluster.map().metaGroupId().equals(metaGroup);
                         case NO_SPACE -> cluster.disks.wereFilledSince(attachedNanos);
                         default -> false;

@@ -27,6 +27,8 @@ final class Scenario {
         /** It begins at an older level, and is raised in the first storm. */
         OLD,
         SHARERS,
+        /** All volumes are in an encrypted project, in a cluster that enforces authentication. */
+        ENCRYPTED,
         /** Only one storm, with sharers half of the time, and mostly with the loss of a quorum. */
         MOVES
     }
@@ -65,8 +67,14 @@ final class Scenario {
         if (world.chance(0.2)) {
             operator.createPool();
         }
+        KeyAdministrator keys = new KeyAdministrator(cluster);
+        if (cluster.isEncrypted) {
+            cluster.secure();
+            awaitRest(keys::encrypt);
+        } else {
+            cluster.network.makeReleased("g2");
+        }
         List<Guest> guests = List.of(new Guest(cluster, "g1"), new Guest(cluster, "g2"));
-        cluster.network.makeReleased("g2");
         SimulatedProcess owners = new SimulatedProcess(world, "owner");
         Map<String, Runnable> users =
                 new TreeMap<>(
@@ -78,6 +86,10 @@ final class Scenario {
                                         "the second owner",
                                         owner::act));
         users.put("the mover", new Mover(cluster)::act);
+        if (cluster.isEncrypted) {
+            awaitRest(() -> true);
+            users.put("the key administrator", keys::act);
+        }
         List<Guest> clients = new ArrayList<>(guests);
         if (hasSharers) {
             Sharers sharers = new Sharers(cluster);
@@ -92,6 +104,9 @@ final class Scenario {
             storming = false;
             cluster.disks.freeAll();
             awaitRest(operator::raiseLevel);
+            if (cluster.isEncrypted) {
+                awaitRest(keys::enable);
+            }
             cluster.disks.checkpointRepairs();
         }
         awaitRest(cluster.network::isCalm);
@@ -119,6 +134,9 @@ final class Scenario {
                     owner.deleteAll();
                     return cluster.map().volumes().isEmpty();
                 });
+        if (cluster.isEncrypted) {
+            awaitRest(keys::shred);
+        }
         if (cluster.hasTenants && world.chance(0.5)) {
             new Alerting(cluster, this::awaitRest).run(operator);
         }

@@ -5,6 +5,8 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
@@ -55,6 +57,10 @@ final class SimulatedCluster implements FakeRaft.Observer {
     final Model model;
     final Isolation isolation;
     final boolean hasTenants;
+    final boolean isEncrypted;
+    final Vault vault;
+    // When the master key was last seen disabled.
+    private long disabledAtNanos = -1;
     final List<SimulatedNode> nodes = new ArrayList<>();
     final Disks disks;
     final Mailbox mailbox;
@@ -66,8 +72,18 @@ final class SimulatedCluster implements FakeRaft.Observer {
     private final Map<String, CompletableFuture<Void>> awaited = new HashMap<>();
     private String folderName = "";
 
-    SimulatedCluster(World world, boolean hasTenants, Tally tally) {
-        this.hasTenants = hasTenants;
+    SimulatedCluster(World world, Scenario.Kind kind, Tally tally) {
+        this.hasTenants = kind == Scenario.Kind.TENANTS;
+        this.isEncrypted = kind == Scenario.Kind.ENCRYPTED;
+        this.vault =
+                new Vault(
+                        () ->
+                                world.pause(
+                                        world.random()
+                                                .nextLong(
+                                                        world.chance(0.02)
+                                                                ? 3 * World.SECOND
+                                                                : 20 * World.MS)));
         this.isolation = new Isolation(world);
         this.world = world;
         this.tally = tally;
@@ -121,6 +137,9 @@ final class SimulatedCluster implements FakeRaft.Observer {
                                 + ": "
                                 + replies.get(i));
                 tally.commands.add(name);
+                if (isEncrypted && name.equals("Write")) {
+                    KeyAdministrator.checkWrite(world, command);
+                }
                 Optional.ofNullable(awaited.remove(name)).ifPresent(step -> step.complete(null));
                 if (name.equals("Open") && ((ChunkReply) replies.get(i)).code() == ErrorCode.OK) {
                     tally.moved();
@@ -134,7 +153,12 @@ final class SimulatedCluster implements FakeRaft.Observer {
                     .flatMap(map -> map.volumes().values().stream())
                     .filter(volume -> volume.lifecycle().trashed().isPresent())
                     .forEach(volume -> trashedAtNanos.put(volume.id(), world.now()));
-            if (before.security().isPresent()) {
+            if (isEncrypted && before.image().isPresent()) {
+                KeyAdministrator.check(world, model.state());
+                disabledAtNanos =
+                        KeyAdministrator.isDisabled(before) ? world.now() : disabledAtNanos;
+            }
+            if (hasTenants && before.security().isPresent()) {
                 isolation.follow(
                         before,
                         commands.stream()
@@ -159,7 +183,11 @@ final class SimulatedCluster implements FakeRaft.Observer {
                             mailbox,
                             number,
                             disks.add(dirs.subList(0, number <= 2 ? 2 : 1)),
-                            Optional.of(folder.resolve("n" + number)).filter(any -> hasTenants)));
+                            Optional.of(folder.resolve("n" + number))
+                                    .filter(any -> hasTenants || isEncrypted)));
+        }
+        if (isEncrypted) {
+            nodes.forEach(node -> node.useKeyService(vault));
         }
         nodes.forEach(SimulatedNode::start);
         SimulatedInit.form(nodes, world.random().nextInt(2, 4), level);
@@ -200,7 +228,11 @@ final class SimulatedCluster implements FakeRaft.Observer {
     void secure() {
         log(
                 new TrustCommand.Secure(
-                        Security.of(map().clusterId(), false, SimulatedKeys.AUTHORITY, Map.of())));
+                        Security.of(
+                                map().clusterId(),
+                                isEncrypted,
+                                SimulatedKeys.AUTHORITY,
+                                Map.of())));
     }
 
     void createProject(String name, Project.QuotaChange quota) {
@@ -220,6 +252,19 @@ final class SimulatedCluster implements FakeRaft.Observer {
                         GrantRequest.of(Role.PLATFORM, project, project).grantAt(nowMs),
                         nowMs));
         return digest;
+    }
+
+    /** For a client of a cluster that enforces authentication. */
+    Caller newOperator(String name) {
+        String digest = Sha256.ofText(newName("token"));
+        long nowMs = Scheduler.wallTimeMs();
+        Grant grant = GrantRequest.of(Role.OPERATOR, name).grantAt(nowMs);
+        log(new TrustCommand.AddToken(digest, grant, nowMs));
+        return Caller.of(digest, grant, name);
+    }
+
+    boolean wasKeyDisabledSince(long nanos) {
+        return disabledAtNanos >= nanos || KeyAdministrator.isDisabled(model.state());
     }
 
     /** The newest committed map. */

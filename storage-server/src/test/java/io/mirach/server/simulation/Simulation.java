@@ -48,13 +48,14 @@ public final class Simulation {
         boolean traces = words.remove("--trace");
         boolean backups = words.remove("--backups");
         boolean moves = words.remove("--moves");
+        boolean encrypted = words.remove("--encrypted");
         long[] seeds =
                 words.stream().allMatch(word -> word.matches("\\d{1,7}(-\\d{1,7})?"))
                         ? words.stream().flatMapToLong(Simulation::seeds).toArray()
                         : new long[0];
         if (seeds.length == 0) {
             System.err.println(
-                    "usage: ops/simulate [--backups|--moves] [--trace] SEED|FIRST-LAST...");
+                    "usage: ops/simulate [--backups|--moves|--encrypted] [--trace] SEED|FIRST-LAST...");
             System.exit(2);
         }
         Tally tally = new Tally();
@@ -62,17 +63,16 @@ public final class Simulation {
         int failures = 0;
         for (int i = 0; i < seeds.length && failures < MOST_FAILURES; i++) {
             Scenario.Kind kind =
-                    moves ? Scenario.Kind.MOVES : KINDS.get((int) (seeds[i] % KINDS.size()));
+                    moves
+                            ? Scenario.Kind.MOVES
+                            : encrypted || seeds[i] % 16 == 12
+                                    ? Scenario.Kind.ENCRYPTED
+                                    : KINDS.get((int) (seeds[i] % KINDS.size()));
             BiConsumer<World, Path> scenario =
                     backups
                             ? (world, folder) -> new BackupScenario(world, folder, successes).run()
                             : (world, folder) -> {
-                                new Scenario(
-                                                new SimulatedCluster(
-                                                        world,
-                                                        kind == Scenario.Kind.TENANTS,
-                                                        tally),
-                                                kind)
+                                new Scenario(new SimulatedCluster(world, kind, tally), kind)
                                         .run(folder);
                                 if (!moves) {
                                     tally.checkSeed(world);

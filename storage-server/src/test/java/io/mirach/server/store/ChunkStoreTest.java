@@ -120,7 +120,15 @@ class ChunkStoreTest {
             batch.putDamagedBlock(layer, 258, 0x01020304, data, 0);
             batch.putZeroMarker(layer, 259);
             batch.putVolume(
-                    new VolumeRecord(volume, layer, 65536, 1 << 20, 5, 0, SlotState.NEVER_MOVED));
+                    new VolumeRecord(
+                            volume,
+                            layer,
+                            65536,
+                            1 << 20,
+                            5,
+                            0,
+                            SlotState.NEVER_MOVED,
+                            Optional.empty()));
             batch.putLayer(
                     new LayerRecord(
                             layer, volume, Optional.of(new LayerId(99)), true, Optional.empty()));

@@ -146,7 +146,8 @@ class ThrottledNbdClientTest extends ClientOnFakeCluster implements ExportCatalo
     @Override
     public CompletableFuture<Optional<ExportDescription>> describe(String name) {
         return CompletableFuture.completedFuture(
-                Optional.of(new ExportDescription(name, volume.sizeBytes(), false, "", List.of())));
+                Optional.of(
+                        new ExportDescription(name, volume.sizeBytes(), false, "", List.of(), 1)));
     }
 
     @Override

@@ -157,6 +157,12 @@ final class ChaosCommand implements Callable<Integer> {
                     "A closed cluster: keys, TLS and audit log; LUKS under what guests mount.")
     boolean closed;
 
+    @Option(
+            names = "--encrypted",
+            description =
+                    "Like --closed, and all volumes are in an encrypted project. Needs Vault.")
+    boolean encrypted;
+
     @Option(names = "--moves", description = "Volumes change between two pools all the time.")
     boolean moves;
 
@@ -237,7 +243,8 @@ final class ChaosCommand implements Callable<Integer> {
                 disks,
                 groups,
                 isZoned(),
-                closed,
+                closed || encrypted,
+                encrypted,
                 moves,
                 fill.percent.map(this::level),
                 workload,
@@ -310,6 +317,7 @@ final class ChaosCommand implements Callable<Integer> {
                         .map(live -> " --live " + live + " --disk-mib " + fill.diskMib)
                         .orElse("")
                 + (closed ? " --closed" : "")
+                + (encrypted ? " --encrypted" : "")
                 + (moves ? " --moves" : "");
     }
 

@@ -7,6 +7,7 @@ import io.mirach.ops.chaos.ChaosReport.Strikes;
 import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
+import io.mirach.ops.chaos.cluster.Comparison;
 import io.mirach.ops.chaos.cluster.Equipment;
 import io.mirach.ops.chaos.cluster.Footprint;
 import io.mirach.ops.chaos.cluster.Gear;
@@ -200,6 +201,9 @@ final class ChaosRun {
         if (started.nodes().get(0).isAlive()) {
             started.awaitServing();
         } else if (settings.closed()) {
+            if (settings.encrypted()) {
+                started.encryptVolumes();
+            }
             started.startClosed();
         } else {
             started.start();
@@ -240,7 +244,10 @@ final class ChaosRun {
                     filler.get().conclude();
                 }
                 if (started.isClosed()) {
-                    tell("one audit log of " + started.awaitOneAuditLog().number() + " records");
+                    tell(
+                            "one audit log of "
+                                    + Comparison.awaitOneAuditLog(started).number()
+                                    + " records");
                 }
                 violations = new ArrayList<>(started.compareReplicas());
                 violations.addAll(footprints(started, workload));

@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param placementGroups in which the blocks lie
  * @param zoned see {@link Cluster#spreadOverZones}
  * @param closed see {@link Cluster#startClosed}
+ * @param encrypted see {@link Cluster#encryptVolumes}
  * @param moves whether volumes change their pool all the time
  * @param fill of the disks, beside the workload
  * @param workload see {@link Workloads}
@@ -35,6 +36,7 @@ record ChaosSettings(
         int placementGroups,
         boolean zoned,
         boolean closed,
+        boolean encrypted,
         boolean moves,
         Optional<Filler.Level> fill,
         String workload,

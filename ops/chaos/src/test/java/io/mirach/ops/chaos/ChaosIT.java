@@ -150,6 +150,7 @@ class ChaosIT {
                         false,
                         closed,
                         false,
+                        false,
                         Optional.empty(),
                         workload,
                         Faults.parse(faults),

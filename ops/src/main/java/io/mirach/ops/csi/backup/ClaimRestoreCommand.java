@@ -181,7 +181,8 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
                 Optional.of(backup.number()),
                 Optional.of(name),
                 project,
-                pool);
+                pool,
+                false);
     }
 
     private void warn(String text) {

@@ -3,6 +3,7 @@ package io.mirach.admin.backup;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Pool;
 import io.mirach.model.VolumeName;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -13,6 +14,8 @@ import java.util.Optional;
  * @param name of the new volume; else as in the backup
  * @param project of the new volume; else as in the backup
  * @param pool of the new volume; else as in the backup
+ * @param unencrypted whether a backup of an encrypted volume may go into a project that is not
+ *     encrypted
  */
 public record BackupRestoreRequest(
         String store,
@@ -21,8 +24,10 @@ public record BackupRestoreRequest(
         Optional<Long> number,
         Optional<String> name,
         Optional<String> project,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean unencrypted) {
     public BackupRestoreRequest {
+        unencrypted = Objects.requireNonNullElse(unencrypted, false);
         VolumeName.check(store);
         VolumeName.check(source);
         name.ifPresent(VolumeName::check);
@@ -42,6 +47,6 @@ public record BackupRestoreRequest(
             Optional<Long> number,
             Optional<String> name,
             Optional<String> project) {
-        this(store, source, atMs, number, name, project, Optional.empty());
+        this(store, source, atMs, number, name, project, Optional.empty(), false);
     }
 }

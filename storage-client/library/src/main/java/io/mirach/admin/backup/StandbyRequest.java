@@ -16,6 +16,8 @@ import java.util.Optional;
  * @param failBack use the volumes that are here already. Their content is kept as snapshots
  * @param matchNames for a failback: also use a volume of the same name that is not known to be a
  *     copy of the source
+ * @param unencrypted whether a backup of an encrypted volume may go into a project that is not
+ *     encrypted
  */
 public record StandbyRequest(
         String store,
@@ -24,7 +26,8 @@ public record StandbyRequest(
         Optional<String> project,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
         Boolean failBack,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean matchNames) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean matchNames,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean unencrypted) {
     public StandbyRequest {
         VolumeName.check(store);
         VolumeName.check(source);
@@ -33,6 +36,7 @@ public record StandbyRequest(
         pool.ifPresent(named -> Pool.checkName("pool", named));
         failBack = Objects.requireNonNullElse(failBack, false);
         matchNames = Objects.requireNonNullElse(matchNames, false);
+        unencrypted = Objects.requireNonNullElse(unencrypted, false);
         if (matchNames && !failBack) {
             throw new IllegalArgumentException("only a failback can match names");
         }
@@ -46,6 +50,6 @@ public record StandbyRequest(
             Optional<String> project,
             Optional<String> pool,
             Boolean failBack) {
-        this(store, source, prefix, project, pool, failBack, false);
+        this(store, source, prefix, project, pool, failBack, false, false);
     }
 }

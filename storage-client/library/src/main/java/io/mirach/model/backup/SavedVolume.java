@@ -7,6 +7,7 @@ import io.mirach.model.IoLimits;
 import io.mirach.model.OptionsReader;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
 import io.mirach.model.VolumeOption;
@@ -18,6 +19,7 @@ import java.util.Optional;
  * What a backup keeps of a volume beside its blocks.
  *
  * @param pool empty for the default pool
+ * @param encrypted present if the volume was in an encrypted project
  */
 @JsonDeserialize(using = OptionsReader.class)
 public record SavedVolume(
@@ -26,9 +28,12 @@ public record SavedVolume(
         VolumeLabels labels,
         IoLimits limits,
         @JsonUnwrapped VolumeOptions options,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Boolean> encrypted) {
     public SavedVolume {
-        Objects.requireNonNull(options, "options");
+        // Backups hold plaintext under a key of their own.
+        options = VolumeKey.replace(options, Optional.empty());
+        encrypted = encrypted.filter(is -> is);
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);
         Objects.requireNonNull(labels, "labels");
@@ -62,7 +67,8 @@ public record SavedVolume(
                 labels,
                 limits,
                 VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, strictReads),
-                pool);
+                pool,
+                Optional.empty());
     }
 
     public boolean strictReads() {
@@ -76,6 +82,7 @@ public record SavedVolume(
                 volume.lifecycle().labels(),
                 volume.limits(),
                 volume.options(),
-                Optional.of(pool));
+                Optional.of(pool),
+                Optional.of(VolumeKey.of(volume).isPresent()));
     }
 }

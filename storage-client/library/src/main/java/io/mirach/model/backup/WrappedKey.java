@@ -12,10 +12,16 @@ import java.util.regex.Pattern;
  * @param check tells the right key from a wrong one
  */
 public record WrappedKey(String key, String wrapped, String check) {
+    /** The kind of the keys that wrap the data keys of volumes. Backups never use one. */
+    public static final String MASTER = "master";
+
     private static final Pattern NAME = Pattern.compile("(file|transit)-[0-9a-f]{32}");
+    private static final Pattern MASTER_NAME = Pattern.compile(MASTER + "-[0-9a-f]{32}");
 
     public WrappedKey {
-        checkName(key);
+        if (!isMaster(key)) {
+            checkName(key);
+        }
         Objects.requireNonNull(wrapped, "wrapped");
         Objects.requireNonNull(check, "check");
     }
@@ -25,7 +31,11 @@ public record WrappedKey(String key, String wrapped, String check) {
         return kind + "-" + "0".repeat(32);
     }
 
-    /** Names are random, and begin with the kind of their key's holder. */
+    public static boolean isMaster(String key) {
+        return MASTER_NAME.matcher(key).matches();
+    }
+
+    /** For a key of backups. Names are random, and begin with the kind of their key's holder. */
     public static String checkName(String key) {
         if (!NAME.matcher(key).matches()) {
             throw new IllegalArgumentException("a key's name must match " + NAME);

@@ -17,6 +17,8 @@ import java.util.OptionalInt;
  * @param ownerSecret what proves the owner when it comes back; only its hash is kept
  * @param level the highest that the sender can work at; empty for 0
  * @param place see {@link GatewayRun#place}; empty if the secret alone is to prove the owner
+ * @param keyTag of the data key that the sender holds. Refused with NO_SUCH_KEY unless it is the
+ *     volume's, so nobody is fenced for a client that cannot go on
  */
 public record AttachRequest(
         String volume,
@@ -27,7 +29,8 @@ public record AttachRequest(
         boolean force,
         long migrationWindowMs,
         OptionalInt level,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> place) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> place,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> keyTag) {
 
     public AttachRequest {
         place.ifPresent(GatewayRun::checkPlace);

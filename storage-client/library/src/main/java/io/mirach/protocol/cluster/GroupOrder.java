@@ -9,6 +9,7 @@ import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Sealing;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -50,6 +51,7 @@ public sealed interface GroupOrder
      *     on
      * @param parent of a clone: the snapshot of another volume that the first layer rests on
      * @param base what the first layer rests on in a group that missed a rollback before it
+     * @param key of an encrypted volume; from level 6 on
      */
     record OpenVolume(
             PlacementGroupId placementGroup,
@@ -59,7 +61,8 @@ public sealed interface GroupOrder
             List<Integer> slots,
             LayerId head,
             Optional<Long> parent,
-            Optional<Base> base)
+            Optional<Base> base,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<VolumeKey> key)
             implements GroupOrder {
         public OpenVolume {
             slots = List.copyOf(slots);

@@ -6,6 +6,7 @@ import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.Body;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -20,35 +21,51 @@ import java.util.Optional;
  * u64 volume, u64 epoch (0 for a snapshot), u64 layer
  * u64 first block
  * u32 block count, 1 to 256
- * u8  flags: bit 0: strict, bit 1: the sender follows slots that move
+ * u8  flags: bit 0: strict, bit 1: the sender follows slots that move, bit 2: a tag follows
+ * u64 the tag of the data key, for a snapshot of an encrypted volume; see {@link VolumeKey#tag}
  * </pre>
  */
 public final class ReadRequestCodec {
     private static final int FORMAT = 1;
     private static final int FLAG_STRICT = 1;
     private static final int FLAG_FOLLOWS = 2;
+    private static final int FLAG_KEYED = 4;
     private static final int BYTES = 1 + 4 + 24 + 8 + 4 + 1;
 
     private ReadRequestCodec() {}
 
     public static ByteBuf encode(ReadRequest request, ByteBufAllocator allocator) {
-        return encode(request, false, allocator);
+        return encode(request, false, VolumeKey.NO_TAG, allocator);
     }
 
     /**
      * @param follows see {@link #mayNeedRelay}. Nodes below level 6 refuse it with MALFORMED
      */
-    public static ByteBuf encode(ReadRequest request, boolean follows, ByteBufAllocator allocator) {
-        return allocator
-                .directBuffer(BYTES)
-                .writeByte(FORMAT)
-                .writeInt(request.placementGroup().value())
-                .writeLong(request.volume().value())
-                .writeLong(IdentityFields.numberOf(request.epoch()))
-                .writeLong(request.layer().value())
-                .writeLong(request.firstBlock())
-                .writeInt(request.blockCount())
-                .writeByte((request.strict() ? FLAG_STRICT : 0) | (follows ? FLAG_FOLLOWS : 0));
+    public static ByteBuf encode(
+            ReadRequest request, boolean follows, long keyTag, ByteBufAllocator allocator) {
+        boolean keyed = keyTag != VolumeKey.NO_TAG;
+        ByteBuf body =
+                allocator
+                        .directBuffer(BYTES + Long.BYTES)
+                        .writeByte(FORMAT)
+                        .writeInt(request.placementGroup().value())
+                        .writeLong(request.volume().value())
+                        .writeLong(IdentityFields.numberOf(request.epoch()))
+                        .writeLong(request.layer().value())
+                        .writeLong(request.firstBlock())
+                        .writeInt(request.blockCount())
+                        .writeByte(
+                                (request.strict() ? FLAG_STRICT : 0)
+                                        | (follows || keyed ? FLAG_FOLLOWS : 0)
+                                        | (keyed ? FLAG_KEYED : 0));
+        return keyed ? body.writeLong(keyTag) : body;
+    }
+
+    /** The tag that this body carries, if any. Moves no index. */
+    public static long keyTag(ByteBuf body) {
+        return body.readableBytes() == BYTES + Long.BYTES
+                ? body.getLong(body.readerIndex() + BYTES)
+                : VolumeKey.NO_TAG;
     }
 
     /** Takes ownership of {@code body}. Fails with MALFORMED or UNSUPPORTED_VERSION. */
@@ -61,7 +78,7 @@ public final class ReadRequestCodec {
      * for them before it reads. Moves no index; 0 for a body that is not a read.
      */
     public static int replyBytesAtMost(ByteBuf body) {
-        if (body.readableBytes() != BYTES) {
+        if (body.readableBytes() != BYTES && body.readableBytes() != BYTES + Long.BYTES) {
             return 0;
         }
         int blockCount = body.getInt(body.readerIndex() + BYTES - 1 - Integer.BYTES);
@@ -80,7 +97,10 @@ public final class ReadRequestCodec {
     }
 
     private static ReadRequest read(ByteBuf in) {
-        Body.requireLeft(in, BYTES - 1);
+        boolean keyed =
+                in.readableBytes() > BYTES - 1
+                        && (in.getByte(in.readerIndex() + BYTES - 2) & FLAG_KEYED) != 0;
+        Body.requireLeft(in, BYTES - 1 + (keyed ? Long.BYTES : 0));
         PlacementGroupId group = IdentityFields.readPlacementGroup(in);
         VolumeId volume = new VolumeId(in.readLong());
         Optional<Epoch> epoch = IdentityFields.readEpoch(in);
@@ -88,7 +108,11 @@ public final class ReadRequestCodec {
         long firstBlock = in.readLong();
         int blockCount = in.readInt();
         int flags = in.readUnsignedByte();
-        Body.require((flags & ~(FLAG_STRICT | FLAG_FOLLOWS)) == 0, "read with flags %s", flags);
+        in.skipBytes(in.readableBytes());
+        Body.require(
+                (flags & ~(FLAG_STRICT | FLAG_FOLLOWS | (keyed ? FLAG_KEYED : 0))) == 0,
+                "read with flags %s",
+                flags);
         Body.require(
                 blockCount > 0 && blockCount <= ReadRequest.MAX_BLOCKS,
                 "read of %s blocks",

@@ -164,6 +164,7 @@ public class ClusterMessagesTest {
                                 true,
                                 5,
                                 ClusterLevel.TOLD,
+                                Optional.empty(),
                                 Optional.empty()),
                         new RegisterGateway(
                                 new Gateway("g", "h", List.of()),

@@ -453,7 +453,7 @@ public final class BackupReports {
         return backups.erasures().values().stream().map(BackupReports::view);
     }
 
-    static ErasureView view(Erasure erasure) {
+    public static ErasureView view(Erasure erasure) {
         return new ErasureView(
                 erasure.id(),
                 erasure.project(),

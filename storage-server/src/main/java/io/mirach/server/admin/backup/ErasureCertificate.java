@@ -1,6 +1,7 @@
 package io.mirach.server.admin.backup;
 
 import io.mirach.admin.backup.ErasureCertificateView;
+import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
@@ -44,6 +45,16 @@ record ErasureCertificate(
                     "backups under other keys",
                     "the volumes' blocks on the storage nodes, which Mirach does not encrypt");
 
+    private static final String OF_VOLUMES =
+            "The key officer has destroyed these keys, and the metadata leader and the backup workers named here could not use them afterwards. Without them, neither the project's volumes nor the backups of these chains can be decrypted.";
+    private static final List<String> NOT_COVERED_OF_VOLUMES =
+            List.of(
+                    "copies of key files, and backups of the key service",
+                    "standbys, restored volumes and exported files",
+                    "backups under other keys",
+                    "names, sizes, allocated ranges and content digests",
+                    "data keys in the memory of gateways that could not be reached");
+
     record Act(String time, String actor, Optional<Long> auditRecord) {
         static Act of(Erasure.Act act) {
             return new Act(
@@ -70,11 +81,12 @@ record ErasureCertificate(
                         .distinct()
                         .sorted()
                         .toList();
+        boolean ofVolumes = erasure.keys().stream().anyMatch(WrappedKey::isMaster);
         String text =
                 Json.mapper()
                                 .valueToTree(
                                         new ErasureCertificate(
-                                                STATEMENT,
+                                                ofVolumes ? OF_VOLUMES : STATEMENT,
                                                 state.image().orElseThrow().clusterId(),
                                                 erasure.id(),
                                                 erasure.project(),
@@ -83,7 +95,7 @@ record ErasureCertificate(
                                                 erasure.answers(),
                                                 Act.of(erasure.ordered()),
                                                 Act.of(confirmed),
-                                                NOT_COVERED))
+                                                ofVolumes ? NOT_COVERED_OF_VOLUMES : NOT_COVERED))
                                 .toPrettyString()
                         + "\n";
         Optional<Authority> authority = state.security().map(Security::authority);

@@ -7,6 +7,7 @@ import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeName;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.SavedVolume;
@@ -26,11 +27,17 @@ public final class FollowerAdmin {
 
     private final BackupDesk desk;
     private final Function<String, List<PlacementGroupId>> slots;
+    private final Function<String, Optional<VolumeKey>> keys;
 
     /**
      * @param slots for a new volume, by its pool
+     * @param keys for a new volume, by its project
      */
-    public FollowerAdmin(BackupDesk desk, Function<String, List<PlacementGroupId>> slots) {
+    public FollowerAdmin(
+            BackupDesk desk,
+            Function<String, List<PlacementGroupId>> slots,
+            Function<String, Optional<VolumeKey>> keys) {
+        this.keys = keys;
         this.desk = desk;
         this.slots = slots;
     }
@@ -61,7 +68,8 @@ public final class FollowerAdmin {
                                         Optional.empty(),
                                         request.name().orElse(name),
                                         tenant.or(request::project),
-                                        request.pool())));
+                                        request.pool(),
+                                        request.unencrypted())));
         return desk.reports().restore(follower).with(choosing.shown(chosen));
     }
 
@@ -78,23 +86,42 @@ public final class FollowerAdmin {
             Optional<VolumeId> existing,
             String name,
             Optional<String> project,
-            Optional<String> pool) {
+            Optional<String> pool,
+            boolean unencrypted) {
         if (!VolumeName.isValid(name)) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, "'" + name + "' is too long for a volume's name");
+        }
+        String into = project.orElse(backup.volume().labels().project());
+        Optional<VolumeKey> key = existing.isPresent() ? Optional.empty() : keys.apply(into);
+        boolean encrypts =
+                existing.flatMap(desk.leader().wholeImage().volumes()::find)
+                        .flatMap(VolumeKey::of)
+                        .or(() -> key)
+                        .isPresent();
+        if (backup.volume().encrypted().isPresent() && !encrypts && !unencrypted) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "volume "
+                                    + backup.volume().name()
+                                    + " was encrypted, and its copy in project "
+                                    + into
+                                    + " would not be")
+                    .withRemedy("name an encrypted project with --project, or add --unencrypted");
         }
         return new BackupChange.Target(
                 backup,
                 existing,
                 name,
-                project.orElse(backup.volume().labels().project()),
+                into,
                 existing.isPresent()
                         ? List.of()
                         : slots.apply(
                                 poolFor(
                                         backup.volume(),
                                         pool,
-                                        Layout.of(desk.leader().readyImage()))));
+                                        Layout.of(desk.leader().readyImage()))),
+                key);
     }
 
     /** Never falls back to the default pool, which may protect the volume less. */

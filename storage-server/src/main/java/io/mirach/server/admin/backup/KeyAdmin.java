@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Wrapping keys and erasures. */
@@ -42,7 +43,14 @@ public final class KeyAdmin {
 
     private final BackupDesk desk;
 
-    public KeyAdmin(BackupDesk desk) {
+    private final UnaryOperator<String> masterAbsence;
+
+    /**
+     * @param masterAbsence what the key service says of a master key that is gone; fails if it is
+     *     not
+     */
+    public KeyAdmin(BackupDesk desk, UnaryOperator<String> masterAbsence) {
+        this.masterAbsence = masterAbsence;
         this.desk = desk;
     }
 
@@ -219,6 +227,10 @@ public final class KeyAdmin {
                                         new MirachException(
                                                 ErrorCode.INVALID_ARGUMENT,
                                                 "the answer about key " + key + " is missing")));
+        if (WrappedKey.isMaster(key)) {
+            answers.put("metadata leader", masterAbsence.apply(key));
+            return answers;
+        }
         List<String> alive = desk.workers().alive();
         if (alive.isEmpty()) {
             throw desk.noWorker();

@@ -47,7 +47,8 @@ public final class StandbyAdmin {
                                     : Optional.empty(),
                             name,
                             request.project(),
-                            request.pool()));
+                            request.pool(),
+                            request.unencrypted()));
         }
         List<VolumeId> paired =
                 targets.stream().flatMap(target -> target.existing().stream()).toList();

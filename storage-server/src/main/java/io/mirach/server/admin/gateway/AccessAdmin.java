@@ -137,7 +137,15 @@ public final class AccessAdmin {
         String otherwise = "gateway " + gateway + " has not attached the volume";
         VolumeAccess ordered = leader.wholeImage().accessTo(export.volume());
         long order = ordered.exportAt(gateway).map(Export::order).orElse(Long.MAX_VALUE);
-        await(patience, otherwise, now -> live(now, export).isPresent());
+        leader.stopIfDryRun();
+        ClusterImage image =
+                leader.settled(now -> live(now, export).isPresent(), patience.toMillis());
+        if (live(image, export).isEmpty()) {
+            throw late(
+                    otherwise,
+                    patience,
+                    observations.keyTroubles().waitOf(image.volumes().find(export.volume())));
+        }
         Predicate<Attachment> follows =
                 held -> ordered.attachment(held.epoch()).isEmpty() || isConfirmed(held, order);
         while (true) {
@@ -211,7 +219,12 @@ public final class AccessAdmin {
     }
 
     static MirachException late(String what, Duration waited) {
-        return new MirachException(ErrorCode.TIMEOUT, what + " within " + waited.toMillis() + " ms")
+        return late(what, waited, "");
+    }
+
+    static MirachException late(String what, Duration waited, String why) {
+        return new MirachException(
+                        ErrorCode.TIMEOUT, what + " within " + waited.toMillis() + " ms" + why)
                 .withRemedy("the change is pending; repeat the request to wait longer");
     }
 

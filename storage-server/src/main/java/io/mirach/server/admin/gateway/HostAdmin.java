@@ -79,7 +79,10 @@ public record HostAdmin(
                     leader.settled(
                             now -> isDecided(now.accessTo(volume), host), patience.toMillis());
             if (!isDecided(ordered.accessTo(volume), host)) {
-                throw AccessAdmin.late("no gateway has attached the volume", patience);
+                throw AccessAdmin.late(
+                        "no gateway has attached the volume",
+                        patience,
+                        observations.keyTroubles().waitOf(ordered.volumes().find(volume)));
             }
         }
         return leader.reports(ordered).hosts(volume).stream()

@@ -17,6 +17,7 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.alert.AlertReports;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.key.MasterKeyReports;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.admin.leader.DiskReports;
 import io.mirach.server.admin.leader.MetaLeader;
@@ -239,6 +240,9 @@ public final class StatusAdmin {
                         .withReasons(ClockHealth.of(clock.time(), clock.differing()))
                         .withReasons(new RecoveredCluster(leader, observations).reasons())
                         .withReasons(new AlertReports(leader.state()).reasons())
+                        .withReasons(
+                                new MasterKeyReports(leader.state(), observations.keyTroubles())
+                                        .reasons())
                         .withReasons(new MoveReport(leader.state(), outlook.moveNotes()).reasons())
                         .with(upgrade.view())
                         .with(access);

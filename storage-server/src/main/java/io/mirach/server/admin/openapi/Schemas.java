@@ -7,7 +7,9 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.BeanSerializer;
 import com.fasterxml.jackson.databind.ser.PropertyWriter;
+import io.mirach.admin.VolumeView;
 import io.mirach.model.HasDefault;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.Json;
@@ -167,6 +169,11 @@ final class Schemas {
         for (VolumeOption<?> option : VolumeOption.ALL) {
             ObjectNode value = partial ? orNull(of(option.type())) : of(option.type());
             properties.set(option.name(), value.put("description", option.description()));
+        }
+        if (holder == VolumeView.class) {
+            properties.set(
+                    VolumeKey.FIELD,
+                    of(VolumeKey.class).put("description", "present if the volume is encrypted"));
         }
     }
 

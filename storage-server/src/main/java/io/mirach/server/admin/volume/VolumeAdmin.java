@@ -14,6 +14,7 @@ import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Permission;
@@ -35,6 +36,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** The admin API's part about volumes, on the meta leader. Blocks. Thread-safe. */
@@ -45,14 +47,20 @@ public final class VolumeAdmin {
     private final StoredBytesSurvey survey;
     private final Outlook outlook;
     private final ClusterClock clock;
+    private final Function<String, Optional<VolumeKey>> keys;
 
+    /**
+     * @param keys for a new volume, by its project
+     */
     public VolumeAdmin(
             MetaLeader leader,
             Creations creations,
             NewSlots slots,
             StoredBytesSurvey survey,
             Outlook outlook,
-            ClusterClock clock) {
+            ClusterClock clock,
+            Function<String, Optional<VolumeKey>> keys) {
+        this.keys = keys;
         this.leader = leader;
         this.creations = creations;
         this.slots = slots;
@@ -98,14 +106,16 @@ public final class VolumeAdmin {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + request.name() + "' already");
         }
+        VolumeLabels labels = inOwnProject(request.labels());
+        Optional<VolumeKey> key = keys.apply(labels.project());
         return new VolumeCommand.CreateVolume(
                 request.name(),
                 request.sizeBytes(),
                 request.extentBytes(),
                 slots.in(request.pool().orElse(Pool.DEFAULT)),
                 clock.millis(),
-                VolumeOptions.DEFAULT.with(request.options()),
-                inOwnProject(request.labels()),
+                VolumeKey.replace(VolumeOptions.DEFAULT.with(request.options()), key),
+                labels,
                 request.limits());
     }
 

@@ -5,6 +5,7 @@ import io.mirach.model.BlockRange;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.Checksum;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
@@ -164,8 +165,13 @@ public final class ChunkService implements AutoCloseable {
                         answer(body, ZeroRequestCodec::decode, request -> zero(request, times)));
         handlers.put(
                 Opcode.READ,
-                (caller, body) ->
-                        answer(body, ReadRequestCodec::decode, request -> read(request, times)));
+                (caller, body) -> {
+                    long keyTag = ReadRequestCodec.keyTag(body);
+                    return answer(
+                            body,
+                            ReadRequestCodec::decode,
+                            request -> read(request, keyTag, times));
+                });
         handlers.put(
                 Opcode.BLOCK_STATUS,
                 (caller, body) ->
@@ -175,7 +181,10 @@ public final class ChunkService implements AutoCloseable {
         handlers.put(
                 Opcode.PEEK,
                 (caller, body) ->
-                        answer(body, ReadRequestCodec::decode, request -> read(request, true))
+                        answer(
+                                        body,
+                                        ReadRequestCodec::decode,
+                                        request -> read(request, true, VolumeKey.NO_TAG))
                                 .thenApply(blocks -> ReadReplyCodec.encode(blocks, allocator)));
         handlers.put(
                 Opcode.LEADS, (caller, body) -> answer(body, LeadsCodec::decodeGroup, this::leads));
@@ -237,9 +246,9 @@ public final class ChunkService implements AutoCloseable {
                         });
     }
 
-    private CompletableFuture<ByteBuf> read(ReadRequest request, VolumeTimes times) {
+    private CompletableFuture<ByteBuf> read(ReadRequest request, long keyTag, VolumeTimes times) {
         long begunNanos = Scheduler.nanoTime();
-        return read(request)
+        return read(request, false, keyTag)
                 .thenApply(
                         reply -> {
                             ByteBuf answer = ReadReplyCodec.encode(reply, allocator);
@@ -395,12 +404,14 @@ public final class ChunkService implements AutoCloseable {
 
     /** Reads blocks; the caller owns the reply's data. */
     public CompletableFuture<ReadReply> read(ReadRequest request) {
-        return read(request, false);
+        return read(request, false, VolumeKey.NO_TAG);
     }
 
-    private CompletableFuture<ReadReply> read(ReadRequest request, boolean contentStays) {
+    private CompletableFuture<ReadReply> read(
+            ReadRequest request, boolean contentStays, long keyTag) {
         ReadTarget target =
-                new ReadTarget(request.volume(), request.epoch(), request.layer(), contentStays);
+                new ReadTarget(
+                        request.volume(), request.epoch(), request.layer(), contentStays, keyTag);
         ServedGroup group = groups.get(request.placementGroup());
         if (group == null) {
             return noSuchGroup(request.placementGroup());
@@ -441,7 +452,8 @@ public final class ChunkService implements AutoCloseable {
     /** Finds what is allocated of a range in this group, or what differs from a snapshot there. */
     public CompletableFuture<BlockStatusReply> blockStatus(BlockStatusRequest request) {
         ReadTarget target =
-                new ReadTarget(request.volume(), request.epoch(), request.layer(), true);
+                new ReadTarget(
+                        request.volume(), request.epoch(), request.layer(), true, VolumeKey.NO_TAG);
         ServedGroup group = groups.get(request.placementGroup());
         if (group == null) {
             return noSuchGroup(request.placementGroup());

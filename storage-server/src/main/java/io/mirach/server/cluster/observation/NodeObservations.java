@@ -66,6 +66,7 @@ public final class NodeObservations {
     private final Map<String, Moved> moved = new HashMap<>();
     private final GatewayRuns gatewayRuns;
     private final HeardDisks disks;
+    private final KeyTroubles keyTroubles = new KeyTroubles();
     private final HeardRanks ranks;
     private long leadingSinceNanos;
 
@@ -220,6 +221,10 @@ public final class NodeObservations {
 
     public synchronized void heardGateway(RegisterGateway told) {
         gateways.put(told.gateway().name(), new HeardGateway(told, nanoTime.getAsLong()));
+    }
+
+    public KeyTroubles keyTroubles() {
+        return keyTroubles;
     }
 
     public GatewayRuns gatewayRuns() {

@@ -1,11 +1,13 @@
 package io.mirach.server.metadata.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupPolicy;
@@ -68,14 +70,15 @@ public sealed interface BackupChange {
     /**
      * A volume that is to get a backup's content.
      *
-     * @param existing empty for a new one, which gets the name, project and slots
+     * @param existing empty for a new one, which gets the name, project, slots and key
      */
     record Target(
             Backup backup,
             Optional<VolumeId> existing,
             String name,
             String project,
-            List<PlacementGroupId> slots) {}
+            List<PlacementGroupId> slots,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<VolumeKey> key) {}
 
     record AddStore(BackupStore store) implements BackupChange {
         @Override
@@ -424,7 +427,14 @@ public sealed interface BackupChange {
             implements BackupChange {
         @Override
         public long applyTo(Edit edit) {
-            return KeyChanges.orderErasure(edit, this);
+            return applyTo(edit, List.of());
+        }
+
+        /**
+         * @param masterKeys are destroyed too
+         */
+        public long applyTo(Edit edit, List<String> masterKeys) {
+            return KeyChanges.orderErasure(edit, this, masterKeys);
         }
     }
 

@@ -1,7 +1,6 @@
 package io.mirach.server.metadata.backup;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.PlacementGroupId;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -38,7 +37,7 @@ public abstract class Edit {
     /** The number that this entry's record gets, if there is an audit log. */
     protected abstract Optional<Long> auditRecord();
 
-    protected abstract VolumeId create(SavedVolume volume, List<PlacementGroupId> slots, long atMs);
+    protected abstract VolumeId create(SavedVolume volume, BackupChange.Target target, long atMs);
 
     /** For its settings only. */
     protected abstract void put(Volume volume);

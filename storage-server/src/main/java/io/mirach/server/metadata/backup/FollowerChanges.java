@@ -88,8 +88,9 @@ public final class FollowerChanges {
                                                                         saved.labels().tags()),
                                                                 saved.limits(),
                                                                 saved.options(),
+                                                                Optional.empty(),
                                                                 Optional.empty()),
-                                                        target.slots(),
+                                                        target,
                                                         atMs)));
         // Limits are for guests. They come back when it opens.
         edit.put(

@@ -124,7 +124,7 @@ final class KeyChanges {
         edit.change(chain.id(), draft -> draft.key = Optional.of(next));
     }
 
-    static long orderErasure(Edit edit, BackupChange.OrderErasure order) {
+    static long orderErasure(Edit edit, BackupChange.OrderErasure order, List<String> masterKeys) {
         Backups all = edit.backups();
         List<WrappingKey> keys =
                 all.keys().values().stream()
@@ -140,7 +140,7 @@ final class KeyChanges {
                                                 .isEmpty())
                         .toList();
         order.volume().ifPresent(volume -> requireOwnKeys(all, volume));
-        if (keys.isEmpty()) {
+        if (keys.isEmpty() && masterKeys.isEmpty()) {
             throw new MirachException(
                             ErrorCode.NO_SUCH_KEY,
                             order.name()
@@ -152,7 +152,8 @@ final class KeyChanges {
         Optional<Erasure> begun =
                 keys.stream().flatMap(key -> key.erasure().stream()).map(all::erasure).findFirst();
         if (begun.isPresent()) {
-            if (begun.get().volume().isPresent() != order.volume().isPresent()) {
+            if (begun.get().volume().isPresent() != order.volume().isPresent()
+                    || !masterKeys.isEmpty()) {
                 throw Edit.conflict(
                         "the erasure of "
                                 + begun.get()
@@ -168,6 +169,7 @@ final class KeyChanges {
         keys.forEach(key -> edit.set(edit.backups().with(key.erasedBy(id))));
         Set<String> names =
                 keys.stream().map(WrappingKey::name).collect(Collectors.toCollection(TreeSet::new));
+        names.addAll(masterKeys);
         List<Erasure.Erased> chains = new ArrayList<>();
         for (Chain chain : all.chains().values()) {
             if (names.contains(chain.terms().key())) {

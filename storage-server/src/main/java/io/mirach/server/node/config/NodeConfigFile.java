@@ -6,6 +6,7 @@ import static io.mirach.config.ConfigFile.required;
 import static io.mirach.config.ConfigFile.size;
 import static io.mirach.config.ConfigFile.time;
 
+import io.mirach.backup.BackupSettings;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.config.ConfigFile;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * raft-address: 10.0.0.1:7482        # of the first data dir; the others take the ports after it
  * state-dir: /var/lib/mirach/node    # its key and admin socket; needed for a closed cluster
  * audit-syslog: 127.0.0.1:514        # gets the audit log by TCP
+ * transit:                           # Vault or OpenBao, for encrypted projects
+ *   address: https://vault.example.org:8200
+ *   token-file: /etc/mirach/node-vault.token
  * zone: zone-a                       # failure domains; may be left out
  * rack: rack-1
  * labels: {disk: nvme}
@@ -93,6 +97,7 @@ public final class NodeConfigFile {
             List<String> endpoints,
             String stateDir,
             String auditSyslog,
+            BackupSettings.Transit transit,
             Limits limits) {}
 
     /** The part under {@code limits}. */
@@ -162,7 +167,9 @@ public final class NodeConfigFile {
                         Optional.ofNullable(content.stateDir())
                                 .map(text -> path("state-dir", text)),
                         Optional.ofNullable(content.auditSyslog())
-                                .map(text -> address("audit-syslog", text))),
+                                .map(text -> address("audit-syslog", text)),
+                        Optional.ofNullable(content.transit())
+                                .map(written -> BackupSettings.transit("transit", written))),
                 classesOf(content, file));
     }
 

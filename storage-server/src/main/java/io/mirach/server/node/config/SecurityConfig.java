@@ -1,5 +1,6 @@
 package io.mirach.server.node.config;
 
+import io.mirach.backup.key.KeyWrapper;
 import io.mirach.client.transport.NodeAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -10,10 +11,12 @@ import java.util.Optional;
  *
  * @param stateDir keeps its key, and has the admin socket; without it the node can only be open
  * @param auditSyslog a syslog daemon on this machine, by TCP
+ * @param transit the key service that holds the master keys of encrypted projects
  */
-public record SecurityConfig(Optional<Path> stateDir, Optional<NodeAddress> auditSyslog) {
+public record SecurityConfig(
+        Optional<Path> stateDir, Optional<NodeAddress> auditSyslog, Optional<KeyWrapper> transit) {
     public static final SecurityConfig NONE =
-            new SecurityConfig(Optional.empty(), Optional.empty());
+            new SecurityConfig(Optional.empty(), Optional.empty(), Optional.empty());
 
     // The kernel's limit, less what Java keeps for itself.
     private static final int MAX_SOCKET_BYTES = 106;

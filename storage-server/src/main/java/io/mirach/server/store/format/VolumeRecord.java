@@ -4,24 +4,28 @@ import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.netty.buffer.ByteBuf;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * A volume as its placement group knows it.
  *
  * <pre>
- * u8  format (1, 2 once it was resized, 3 once it has a placement version)
+ * u8  format (1, 2 once it was resized, 3 once it has a placement version, 4 if encrypted)
  * u64 head layer
  * u32 bytes per extent
  * u64 bytes of the volume
  * u64 slots served here: bit i is slot i
  * u64 version of the size; from format 2 on
- * {@link SlotState}; in format 3
+ * {@link SlotState}; from format 3 on
+ * {@link KeyFields}; in format 4
  * </pre>
  *
  * @param slotBits one bit per slot that is served here
  * @param sizeVersion of the order that gave it its size; 0: it was created with it
+ * @param key kept here too, since a recovered cluster map may lack it
  */
 public record VolumeRecord(
         VolumeId volume,
@@ -30,10 +34,12 @@ public record VolumeRecord(
         long sizeBytes,
         long slotBits,
         long sizeVersion,
-        SlotState slots) {
+        SlotState slots,
+        Optional<VolumeKey> key) {
     private static final int FORMAT = 1;
     private static final int RESIZED_FORMAT = 2;
     private static final int PLACED_FORMAT = 3;
+    private static final int ENCRYPTED_FORMAT = 4;
     private static final int MAX_EXTENT_BYTES = 16 << 20;
 
     public VolumeRecord {
@@ -64,17 +70,17 @@ public record VolumeRecord(
 
     public VolumeRecord withHead(LayerId newHead) {
         return new VolumeRecord(
-                volume, newHead, extentBytes, sizeBytes, slotBits, sizeVersion, slots);
+                volume, newHead, extentBytes, sizeBytes, slotBits, sizeVersion, slots, key);
     }
 
     public VolumeRecord withSize(long newSizeBytes, long newSizeVersion) {
         return new VolumeRecord(
-                volume, head, extentBytes, newSizeBytes, slotBits, newSizeVersion, slots);
+                volume, head, extentBytes, newSizeBytes, slotBits, newSizeVersion, slots, key);
     }
 
     public VolumeRecord withSlots(long newSlotBits, SlotState next) {
         return new VolumeRecord(
-                volume, head, extentBytes, sizeBytes, newSlotBits, sizeVersion, next);
+                volume, head, extentBytes, sizeBytes, newSlotBits, sizeVersion, next, key);
     }
 
     public boolean servesAll(long bits) {
@@ -82,8 +88,9 @@ public record VolumeRecord(
     }
 
     public void encode(ByteBuf out) {
-        int format =
+        int plain =
                 slots.version() != 0 ? PLACED_FORMAT : sizeVersion != 0 ? RESIZED_FORMAT : FORMAT;
+        int format = key.isPresent() ? ENCRYPTED_FORMAT : plain;
         out.writeByte(format)
                 .writeLong(head.value())
                 .writeInt(extentBytes)
@@ -95,11 +102,12 @@ public record VolumeRecord(
         if (format >= PLACED_FORMAT) {
             slots.encode(out);
         }
+        key.ifPresent(present -> KeyFields.encode(present, out));
     }
 
     public static VolumeRecord decode(VolumeId volume, ByteBuf in) {
         int found = in.isReadable() ? in.getByte(in.readerIndex()) : FORMAT;
-        int format = Math.max(FORMAT, Math.min(found, PLACED_FORMAT));
+        int format = Math.max(FORMAT, Math.min(found, ENCRYPTED_FORMAT));
         return RecordFormat.decode(
                 "volume",
                 in,
@@ -114,6 +122,9 @@ public record VolumeRecord(
                                 format >= RESIZED_FORMAT ? body.readLong() : 0,
                                 format >= PLACED_FORMAT
                                         ? SlotState.decode(body)
-                                        : SlotState.NEVER_MOVED));
+                                        : SlotState.NEVER_MOVED,
+                                format == ENCRYPTED_FORMAT
+                                        ? Optional.of(KeyFields.decode(body))
+                                        : Optional.empty()));
     }
 }

@@ -86,7 +86,8 @@ class FailBackTest {
                         Optional.of(VOLUME),
                         "db",
                         Optional.empty(),
-                        Optional.empty());
+                        Optional.empty(),
+                        false);
         overtaking.add(new BackupChange.Begin(schedule, NOW_MS, SEED));
 
         Follower standby = admin.follow("paris", true, List.of(target));
@@ -138,7 +139,8 @@ class FailBackTest {
                         .as(Caller.anyone(""), "POST");
         return new FollowerAdmin(
                 new BackupDesk(leader, new Dispatch(meta, map, clock)),
-                pool -> MetaFixtures.slots());
+                pool -> MetaFixtures.slots(),
+                project -> Optional.empty());
     }
 
     private Optional<ReplicatedLog<MetaReply>> overtakenLog() {

@@ -39,6 +39,7 @@ import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.history.Recorder;
+import io.mirach.server.keys.KeyService;
 import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.ProofLedger;
 import io.mirach.server.maintenance.Scrubs;
@@ -59,6 +60,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executors;
@@ -158,7 +160,8 @@ class StuckGroupTest {
                                 Optional::empty,
                                 connections,
                                 false,
-                                clock));
+                                clock,
+                                new KeyService(Optional.empty(), new Random(1))));
         admin = cluster.recoveryAdmin();
         nanos += Duration.ofMinutes(1).toNanos();
     }

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.Routes;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.key.MasterKeyCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.model.VolumeId;
@@ -51,6 +52,8 @@ class OpenApiTest {
                     List.of(
                             "{\"name\":\"" + KEY + "\",\"project\":\"a\"}",
                             "{\"name\":\"" + KEY + "\",\"volume\":\"a\"}"),
+                    "AddMasterKeyRequest",
+                    List.of("{\"name\":\"master-" + "0".repeat(32) + "\",\"project\":\"a\"}"),
                     "ErasureRequest",
                     List.of("{\"project\":\"a\"}", "{\"volume\":\"a\"}"),
                     "AddAlertRequest",
@@ -72,6 +75,7 @@ class OpenApiTest {
                         BackupPaths.class,
                         PoolClient.class,
                         MoveClient.class,
+                        MasterKeyCalls.class,
                         AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));

@@ -150,7 +150,9 @@ class NodeIdentityTest {
                         draft ->
                                 draft.security =
                                         new SecurityConfig(
-                                                Optional.of(stateDir), Optional.empty()));
+                                                Optional.of(stateDir),
+                                                Optional.empty(),
+                                                Optional.empty()));
         List<DataDir> listed = new ArrayList<>(initialised(4).dataDirs());
         Path added = Files.createDirectory(folder.resolve("added"));
         DataDir prepared;

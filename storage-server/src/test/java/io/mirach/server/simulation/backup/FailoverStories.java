@@ -425,7 +425,8 @@ public final class FailoverStories {
                                             Optional.empty(),
                                             Optional.of(name),
                                             Optional.empty(),
-                                            Optional.empty()))
+                                            Optional.empty(),
+                                            false))
                             .id();
             stage.world.pause(70 * World.SECOND);
             assertThat(west.reports().restore(id).state()).isEqualTo(RestoreView.State.DONE);

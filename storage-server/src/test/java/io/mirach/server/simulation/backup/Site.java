@@ -396,11 +396,15 @@ final class Site {
     }
 
     KeyAdmin keys() {
-        return new KeyAdmin(desk);
+        return new KeyAdmin(
+                desk,
+                key -> {
+                    throw new IllegalStateException(key);
+                });
     }
 
     FollowerAdmin restores() {
-        return new FollowerAdmin(desk, pool -> MetaFixtures.slots());
+        return new FollowerAdmin(desk, pool -> MetaFixtures.slots(), project -> Optional.empty());
     }
 
     StandbyAdmin standbys() {

@@ -142,7 +142,8 @@ final class Orders {
                             Optional.of(backup.number()),
                             Optional.of(name),
                             Optional.empty(),
-                            Optional.empty()));
+                            Optional.empty(),
+                            false));
         } catch (MirachException e) {
             if (Set.of(ErrorCode.BACKUP_DAMAGED, ErrorCode.NO_SUCH_BACKUP).contains(e.code())
                     && numbers(api.backups(backup.chain())).contains(backup.number())) {

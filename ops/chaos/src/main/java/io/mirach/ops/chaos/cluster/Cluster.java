@@ -8,13 +8,13 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.VerificationView;
-import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.cli.CliClock;
+import io.mirach.client.cipher.SectorCipher;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOptions;
-import io.mirach.model.trust.AuditHead;
 import io.mirach.ops.chaos.history.Violation;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
@@ -27,12 +27,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -66,6 +64,7 @@ public final class Cluster implements AutoCloseable {
     // Of a closed cluster, once it is formed.
     private volatile Optional<Credentials> administrator = Optional.empty();
     private volatile AdminClient admin;
+    private volatile Optional<EncryptedProject> encryption = Optional.empty();
     private int placementGroups;
     private boolean zoned;
     private boolean autoscaled;
@@ -268,6 +267,7 @@ public final class Cluster implements AutoCloseable {
         administrator = Optional.of(Joining.found(nodes, groupsAtInit()));
         admin = clientOf(endpoints());
         finishStart();
+        encryption.ifPresent(project -> project.encrypt(admin));
     }
 
     private void finishStart() throws InterruptedException {
@@ -277,22 +277,23 @@ public final class Cluster implements AutoCloseable {
         awaitServing();
     }
 
-    /**
-     * Waits until the members of the meta group have one and the same audit log; returns its end.
-     */
-    public AuditHead awaitOneAuditLog() throws InterruptedException {
-        // An administrator is no auditor.
-        AccessClient root = new AccessClient(nodes.get(0).adminSocket());
-        Set<Optional<AuditHead>> heads = new HashSet<>();
-        await(
-                "the audit logs to agree",
-                () -> {
-                    heads.clear();
-                    heads.addAll(root.auditHeads().heads().values());
-                    return heads.size() == 1 && !heads.contains(Optional.<AuditHead>empty());
-                },
-                heads::toString);
-        return heads.iterator().next().orElseThrow();
+    /** Before the start of a closed cluster: all volumes are to be encrypted. */
+    public void encryptVolumes() throws InterruptedException {
+        try {
+            encryption =
+                    Optional.of(
+                            new EncryptedProject(
+                                    equipment.folder().resolve("vault"), network.ownAddress()));
+            String lines = encryption.get().startVault();
+            nodes.forEach(node -> node.reconfigure(text -> text + lines));
+        } catch (IOException e) {
+            throw new ChaosException("cannot start Vault: " + e.getMessage(), e);
+        }
+    }
+
+    /** For a client that bypasses the library; empty unless the volume is encrypted. */
+    public Optional<SectorCipher> cipherOf(Volume volume) {
+        return encryption.map(project -> project.cipherOf(VolumeKey.of(volume).orElseThrow()));
     }
 
     /** Asks one node only. */
@@ -493,6 +494,7 @@ public final class Cluster implements AutoCloseable {
         mounts.forEach(MountedVolume::close);
         gateways.forEach(Gateway::close);
         nodes.forEach(ClusterNode::destroy);
+        encryption.ifPresent(EncryptedProject::close);
         network.close();
     }
 }

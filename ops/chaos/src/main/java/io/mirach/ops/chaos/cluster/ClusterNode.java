@@ -186,7 +186,7 @@ public final class ClusterNode {
         reconfigure(text -> text.replace(slowed, usual).replace(usual, slow ? slowed : usual));
     }
 
-    private void reconfigure(UnaryOperator<String> change) {
+    void reconfigure(UnaryOperator<String> change) {
         try {
             Files.writeString(config, change.apply(Files.readString(config)));
         } catch (IOException e) {

@@ -3,14 +3,18 @@ package io.mirach.ops.chaos.cluster;
 import io.mirach.admin.VerificationOrder;
 import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Verdict;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.model.trust.AuditHead;
 import io.mirach.ops.chaos.history.Violation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Of one group's replicas; ordered anew until it ends with every replica compared. */
-final class Comparison {
+public final class Comparison {
     // Afterwards it is ordered anew: a replica that was restarted knows nothing of it.
     private static final Duration COMPARISON_LIMIT = Duration.ofSeconds(20);
     private static final Duration LARGE_LIMIT = Duration.ofMinutes(15);
@@ -24,6 +28,24 @@ final class Comparison {
     Comparison(Cluster cluster, int group) {
         this.cluster = cluster;
         this.group = group;
+    }
+
+    /**
+     * Waits until the members of the meta group have one and the same audit log; returns its end.
+     */
+    public static AuditHead awaitOneAuditLog(Cluster cluster) throws InterruptedException {
+        // An administrator is no auditor.
+        AccessClient root = new AccessClient(cluster.nodes().get(0).adminSocket());
+        Set<Optional<AuditHead>> heads = new HashSet<>();
+        cluster.await(
+                "the audit logs to agree",
+                () -> {
+                    heads.clear();
+                    heads.addAll(root.auditHeads().heads().values());
+                    return heads.size() == 1 && !heads.contains(Optional.<AuditHead>empty());
+                },
+                heads::toString);
+        return heads.iterator().next().orElseThrow();
     }
 
     /** One for each group whose replicas are not equal. */

@@ -202,7 +202,8 @@ final class BackedUpVolume {
                         Optional.empty(),
                         Optional.of(name),
                         Optional.empty(),
-                        Optional.empty());
+                        Optional.empty(),
+                        false);
         await(
                 "the restore of " + name,
                 () ->
@@ -224,6 +225,7 @@ final class BackedUpVolume {
                         Optional.of(STANDBY_PREFIX),
                         Optional.empty(),
                         Optional.empty(),
+                        false,
                         false,
                         false);
         await(

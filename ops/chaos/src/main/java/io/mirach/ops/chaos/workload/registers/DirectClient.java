@@ -1,5 +1,6 @@
 package io.mirach.ops.chaos.workload.registers;
 
+import io.mirach.client.cipher.SectorCipher;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.Block;
 import io.mirach.model.ClusterImage;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
@@ -58,6 +60,7 @@ final class DirectClient {
     private final String name;
     private final Epoch epoch;
     private final Volume volume;
+    private final Optional<SectorCipher> cipher;
     private final Supplier<ClusterImage> image;
     private final NodeConnections connections;
     private final History history;
@@ -81,6 +84,7 @@ final class DirectClient {
             String name,
             Epoch epoch,
             Volume volume,
+            Optional<SectorCipher> cipher,
             Supplier<ClusterImage> image,
             NodeConnections connections,
             History history,
@@ -90,6 +94,7 @@ final class DirectClient {
         this.epoch = epoch;
         this.volume = volume;
         this.placed = volume;
+        this.cipher = cipher;
         this.image = image;
         this.connections = connections;
         this.history = history;
@@ -164,7 +169,7 @@ final class DirectClient {
     }
 
     /** Takes ownership of the reply. */
-    private static OptionalLong valueIn(long block, ByteBuf body) {
+    private OptionalLong valueIn(long block, ByteBuf body) {
         ReadReply reply = ReadReplyCodec.decode(body);
         ByteBuf data = reply.data();
         try {
@@ -173,6 +178,10 @@ final class DirectClient {
             }
             boolean intact =
                     Checksum.of(data, data.readerIndex(), data.readableBytes()) == reply.crcs()[0];
+            if (intact && cipher.isPresent()) {
+                data = cipher.get().decrypt(block * Block.BYTES, data, allocator);
+                reply.data().release();
+            }
             return intact ? RegisterValue.decode(block, data) : OptionalLong.empty();
         } finally {
             data.release();
@@ -239,7 +248,11 @@ final class DirectClient {
         }
 
         private ByteBuf encode(long lowestUnacknowledged) {
-            ByteBuf data = RegisterValue.encode(block, call.value());
+            ByteBuf plain = RegisterValue.encode(block, call.value());
+            ByteBuf data =
+                    cipher.map(key -> key.encrypt(block * Block.BYTES, plain, allocator))
+                            .orElseGet(plain::retain);
+            plain.release();
             WriteIdentity identity =
                     new WriteIdentity(
                             volume.id(),

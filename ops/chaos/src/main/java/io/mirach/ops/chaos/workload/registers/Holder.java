@@ -2,6 +2,7 @@ package io.mirach.ops.chaos.workload.registers;
 
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
+import io.mirach.client.cipher.SectorCipher;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
@@ -12,6 +13,7 @@ import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Function;
 
 /**
  * One attachment, with the ordinary client and a direct one at work under it. They write different
@@ -44,6 +46,7 @@ final class Holder implements AutoCloseable {
             AttachedVolume attached,
             EventLoops loops,
             Credentials credentials,
+            Function<Volume, Optional<SectorCipher>> ciphers,
             History history,
             Pace pace,
             Random random) {
@@ -63,6 +66,7 @@ final class Holder implements AutoCloseable {
                         name + "-direct",
                         attached.epoch(),
                         volume,
+                        ciphers.apply(volume),
                         client::image,
                         connections,
                         history,

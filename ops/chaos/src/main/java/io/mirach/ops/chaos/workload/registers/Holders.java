@@ -198,6 +198,7 @@ public final class Holders implements AutoCloseable {
                     attached,
                     loops,
                     credentials,
+                    cluster::cipherOf,
                     history,
                     pace,
                     random);

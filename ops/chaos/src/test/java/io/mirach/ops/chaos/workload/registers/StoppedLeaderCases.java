@@ -18,6 +18,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -61,6 +62,7 @@ public abstract class StoppedLeaderCases {
                         .get(LIMIT_SECONDS, TimeUnit.SECONDS),
                 loops,
                 Credentials.NONE,
+                volume -> Optional.empty(),
                 history,
                 pace,
                 random);

@@ -1,0 +1,46 @@
+package io.mirach.server.cluster.observation;
+
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
+import io.mirach.protocol.MirachException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.NullMarked;
+
+/** Why master keys could not be used lately, as the meta leader has seen it. Thread-safe. */
+@NullMarked
+public final class KeyTroubles {
+    private final Map<String, MirachException> bySubject = new ConcurrentHashMap<>();
+
+    /**
+     * @param subject a master key's name, or "node NAME"
+     */
+    public void failed(String subject, MirachException why) {
+        bySubject.put(subject, why);
+    }
+
+    public void works(String subject) {
+        bySubject.remove(subject);
+    }
+
+    public void keepOnly(Set<String> subjects) {
+        bySubject.keySet().retainAll(subjects);
+    }
+
+    /** By subject, in that order. */
+    public SortedMap<String, MirachException> all() {
+        return new TreeMap<>(bySubject);
+    }
+
+    /** To follow a message about a volume that was not attached in time; mostly empty. */
+    public String waitOf(Optional<Volume> volume) {
+        return volume.flatMap(VolumeKey::of)
+                .map(key -> bySubject.get(key.masterKey()))
+                .map(why -> "; it waits for the volume's key: " + why.getMessage())
+                .orElse("");
+    }
+}

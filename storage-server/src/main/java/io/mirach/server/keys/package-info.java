@@ -1,0 +1,5 @@
+/** The nodes' use of Vault or OpenBao, for encrypted projects. */
+@NullMarked
+package io.mirach.server.keys;
+
+import org.jspecify.annotations.NullMarked;
