@@ -96,8 +96,9 @@ printed() { # NUMBER ARGS...: runs that one of the commands in the last answer
     "$mirach" $words "$@" >/dev/null
 }
 
-closed_cluster() { # NETWORK PLACEMENT_GROUPS [MORE_ADDRESSES]; with a gateway, and logged in; '' for the default groups
-    nodes closed "$1"
+closed_cluster() { # NETWORK PLACEMENT_GROUPS [MORE_ADDRESSES]; with a gateway, and logged in; '' for the default groups.
+    # $node_setting goes into the nodes' configuration.
+    nodes closed "$1" 1 "${node_setting:-}"
     export MIRACH_LOGIN="$work/login"
     await "$mirach" cluster init ${2:+--placement-groups "$2"} --endpoint "unix:$work/state-1/admin.sock"
     printed 1 --endpoint "unix:$work/state-2/admin.sock"

@@ -1,14 +1,15 @@
 #!/bin/sh
 # Packs a small guest that puts an ext4 file system on its first virtio disk, or reads one back, or writes to the bare disk
 # and checks it until it is told to stop. With "nvme" it is also an NVMe/TCP host that runs the commands that it is sent.
-#   make-initramfs.sh KERNEL-VERSION OUT.cpio [nvme]
+#   make-initramfs.sh KERNEL-VERSION OUT.cpio [nvme|dm-crypt]
 # KERNEL-VERSION is anything that ops/guest/kernel finds. Needs Debian's busybox-static, e2fsprogs, cpio, kmod and
-# xz-utils; for "nvme" also nvme-cli, fio and xfsprogs.
-# The guest's step is given on the kernel's command line: mirach.step=write, read, churn or obey.
+# xz-utils; for "nvme" also nvme-cli, fio and xfsprogs; for "dm-crypt", dmsetup.
+# The guest's step is given on the kernel's command line: mirach.step=write, read, churn, obey or decrypt.
 set -eu
 case "$# ${3:-}" in
   "2 ") modules='virtio_pci virtio_blk' programs=mkfs.ext4 ;;
   "3 nvme") modules='virtio_pci virtio_blk virtio_net nvme-tcp' programs='mkfs.ext4 e2fsck mkfs.xfs xfs_repair nvme fio' ;;
+  "3 dm-crypt") modules='virtio_pci virtio_blk xts ecb dm-crypt' programs=dmsetup ;;
   *) sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac
 case $2 in /*) out=$2 ;; *) out=$PWD/$2 ;; esac
