@@ -38,6 +38,7 @@
     <netty.version>4.2.21.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <angus-mail.version>2.0.5</angus-mail.version>
+    <nimbus-oidc.version>11.39.1</nimbus-oidc.version>
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>5.13.4</junit.version>
@@ -295,6 +296,11 @@
         <groupId>org.eclipse.angus</groupId>
         <artifactId>angus-mail</artifactId>
         <version>${angus-mail.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>oauth2-oidc-sdk</artifactId>
+        <version>${nimbus-oidc.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

@@ -56,6 +56,11 @@
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
+    <!-- OpenID Connect, for single sign-on. -->
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>oauth2-oidc-sdk</artifactId>
+    </dependency>
     <!-- SMTP for alerts. -->
     <dependency>
       <groupId>org.eclipse.angus</groupId>

@@ -264,6 +264,16 @@ export type Gateway = {
   canAuthenticateHosts?: boolean;
 };
 export type GatewayState = "UP" | "DOWN";
+export type Grant = {
+  role: Role;
+  name: string;
+  projects: string[];
+  hosts: string[];
+  expiresAtMs: number;
+  ordersOf?: string | null;
+  lifeMs?: number | null;
+  backups?: boolean | null;
+};
 export type Health = "OK" | "WARN" | "ERROR";
 export type HostOrder = {
   volume: string;
@@ -288,6 +298,12 @@ export type JobProgress = {
   doneBytes: number;
   totalBytes: number;
   leftMs?: number | null;
+};
+export type Join = {
+  grant: Grant;
+  trust: Trust;
+  certificate: string;
+  endpoints: string[];
 };
 export type Labels = {
   project?: string;
@@ -652,6 +668,26 @@ export type SnapshotScheduleRule = {
   everyMs: number;
   keepMs: number;
 };
+export type SsoLogin = {
+  url: string;
+  verifier: string;
+  state?: string | null;
+  device?: SsoLoginDevice | null;
+};
+export type SsoLoginDevice = {
+  userCode: string;
+  deviceCode: string;
+  intervalMs: number;
+  validForMs: number;
+};
+export type SsoOffer = {
+  offered: boolean;
+};
+export type SsoToken = {
+  token?: string | null;
+  access?: Join | null;
+  slowDown: boolean;
+};
 export type Standby = {
   id: number;
   store: string;
@@ -751,6 +787,13 @@ export type TreeEntry = {
   protection: Protection;
 };
 export type TreeKind = "SNAPSHOT" | "HEAD" | "CLONE";
+export type Trust = {
+  version: number;
+  clusterId: string;
+  closed: boolean;
+  authority: string;
+  grants: Record<string, Grant>;
+};
 export type Unprotected = {
   volume: string;
   project: string;

@@ -1,6 +1,7 @@
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Failure } from "../api/http.js";
 import { askSession, isOpen, logIn, session } from "../api/session.js";
+import { beginSso, finishSso, isBackFromSso, offersSso } from "../api/sso.js";
 import { useCell } from "../state/cell.js";
 import { place, redirect } from "../state/place.js";
 import { a, button, form, h1, input, label, main, p } from "../ui/elements.js";
@@ -8,34 +9,49 @@ import { brand } from "../ui/icons.js";
 import { refusal } from "../ui/problems.js";
 import { snippet } from "../ui/snippet.js";
 
-/** Finds out who the caller is: by the session's cookie, a link's code, or a token. */
+/** Finds out who the caller is: by the session's cookie, a link's code, single sign-on, or a token. */
 export function LoginPage() {
   const caller = useCell(session);
   const { path, query } = useCell(place);
   const [token, setToken] = useState("");
   const [failure, setFailure] = useState(/** @type {Failure | null} */ (null));
+  const [sso, setSso] = useState(false);
   const linkCode = path === "/login" && query.get("code");
 
-  /** @param {Parameters<typeof logIn>[0]} proof */
-  async function enter(proof) {
+  /** @param {unknown} thrown */
+  async function fail(thrown) {
+    setFailure(Failure.of(thrown));
+    // A failed login leaves an earlier session as it is.
+    await askSession().catch(() => {});
+  }
+
+  /** @type {(proof: Parameters<typeof logIn>[0], view?: string) => Promise<void>} */
+  async function enter(proof, view) {
     try {
       await logIn(proof);
       if (place.value.path === "/login") {
-        redirect("#/");
+        redirect(view || "#/");
       }
     } catch (thrown) {
-      setFailure(Failure.of(thrown));
-      // A used link leaves an earlier session as it is.
-      await askSession().catch(() => {});
+      await fail(thrown);
     }
   }
 
   useLayoutEffect(() => {
     document.title = "Mirach";
-    if (!caller && !linkCode) {
+    if (isBackFromSso()) {
+      finishSso().then(({ token, back }) => enter({ token }, back), fail);
+      redirect("#/login");
+    } else if (!caller && !linkCode) {
       askSession().catch((thrown) => setFailure(Failure.of(thrown)));
     }
   }, []);
+  useLayoutEffect(() => {
+    // Without a metadata leader, the other ways still work.
+    if (caller) {
+      offersSso().then(setSso, () => {});
+    }
+  }, [Boolean(caller)]);
   useLayoutEffect(() => {
     if (linkCode) {
       redirect("#/login");
@@ -57,6 +73,14 @@ export function LoginPage() {
       form(
         { class: "card", onSubmit: submit },
         h1("Log in"),
+        failure && refusal(failure),
+        sso && [
+          button(
+            { type: "button", class: "primary", onClick: () => beginSso().catch(fail) },
+            "Log in with single sign-on",
+          ),
+          p({ class: "note or" }, "or use a link"),
+        ],
         p(
           { class: "quiet" },
           "Run this as root on a node or where the CLI is logged in, and open the link that it prints. The link works once, for a minute.",
@@ -74,8 +98,7 @@ export function LoginPage() {
             onInput: (event) => setToken(event.currentTarget.value),
           }),
         ),
-        failure && refusal(failure),
-        button({ type: "submit", class: "primary" }, "Log in"),
+        button({ type: "submit", class: sso ? undefined : "primary" }, "Log in"),
         caller &&
           caller.role !== "stranger" &&
           a({ class: "button", href: "#/" }, isOpen() ? "Continue without a login" : `Continue as ${caller.name}`),

@@ -144,6 +144,29 @@ public final class ClusterChoice {
         return new AdminClient(login().endpoints(), credentialsOfLogin());
     }
 
+    /**
+     * For single sign-on: it shows no token. The saved login, even an expired one, supplies what is
+     * not named.
+     */
+    public AdminClient clientToLogIn(Optional<Path> caFile) {
+        List<HttpEndpoint> saved = login().endpoints();
+        Optional<Path> authority = caFile.or(() -> variable(AUTHORITY_VARIABLE).map(Path::of));
+        Optional<String> ports = named.filter(text -> !namesSocket(text));
+        if (saved.isEmpty() && (authority.isEmpty() || ports.isEmpty())) {
+            throw new MirachException(
+                            ErrorCode.INVALID_CONFIG,
+                            "the first login needs a node's address and the cluster's CA")
+                    .withRemedy(
+                            "mirach login --sso --endpoint HOST:PORT --ca-file FILE; an"
+                                    + " administrator gets the file by 'mirach ca show --pem'");
+        }
+        return new AdminClient(
+                ports.map(HttpEndpoint::parseList).orElse(saved),
+                authority
+                        .map(file -> Credentials.ofStranger(certificatesIn(file)))
+                        .orElseGet(() -> credentialsOfLogin().asStranger()));
+    }
+
     /** After each command. A login that kept a replaced CA would trust whoever stole its key. */
     void followRotation(PrintWriter err) {
         try {
@@ -251,12 +274,17 @@ public final class ClusterChoice {
                                                         ErrorCode.INVALID_CONFIG,
                                                         from + " holds no token")
                                                 .withRemedy("mirach login CODE"));
+        return maker.apply(token, certificatesIn(authority));
+    }
+
+    /** Fails with INVALID_CONFIG unless there is one at least. */
+    public static List<X509Certificate> certificatesIn(Path authority) {
         try {
             List<X509Certificate> certificates = Pem.certificates(ConfigText.read(authority));
             if (certificates.isEmpty()) {
                 throw new IllegalArgumentException("there is no certificate in PEM");
             }
-            return maker.apply(token, certificates);
+            return certificates;
         } catch (IllegalArgumentException e) {
             throw new MirachException(
                     ErrorCode.INVALID_CONFIG, authority + ": " + e.getMessage(), e);

@@ -94,6 +94,7 @@ public enum ExitCode {
                     CHECKSUM_MISMATCH,
                     DAMAGED_BLOCK,
                     BLOCK_LOST,
+                    SSO_FAILED,
                     STORE_FAILED,
                     ALERT_FAILED,
                     KEY_UNAVAILABLE,

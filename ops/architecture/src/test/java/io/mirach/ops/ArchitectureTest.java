@@ -161,6 +161,13 @@ class ArchitectureTest {
                     .dependOnClassesThat(resideInAPackage("org.bouncycastle.."));
 
     @ArchTest
+    static final ArchRule nimbusOnlyForSingleSignOn =
+            noClasses()
+                    .that(not(resideInAPackage("io.mirach.server.admin.sso")))
+                    .should()
+                    .dependOnClassesThat(resideInAPackage("com.nimbusds.."));
+
+    @ArchTest
     static final ArchRule jnaOnlyForDisks =
             noClasses()
                     .that(not(resideInAPackage("io.mirach.server.store.direct")))

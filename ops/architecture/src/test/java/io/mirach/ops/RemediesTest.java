@@ -64,7 +64,7 @@ class RemediesTest {
     void wrongCommandsAreFound() {
         assertThat(
                         faults(
-                                "see 'mirach volume lst', or mirach login X --endpoint X; mirach detach X --force"))
+                                "see 'mirach volume lst', or mirach logout --endpoint X; mirach detach X --force"))
                 .containsExactly("lst", "--endpoint");
     }
 

@@ -57,6 +57,7 @@ public record ErrorView(String code, String detail, String remedy) {
                     404;
             case VOLUME_EXISTS,
                     NO_BACKUP_WORKER,
+                    SSO_FAILED,
                     STORE_FAILED,
                     ALERT_FAILED,
                     KEY_UNAVAILABLE,

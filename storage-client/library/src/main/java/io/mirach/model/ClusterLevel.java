@@ -23,6 +23,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a cluster can have keys, tokens and an audit log. */
     public static final int TRUST = 3;
 
+    /** From this level on users can log in at an OpenID Connect provider. */
+    public static final int SSO = 6;
+
     /** From this level on rights, times and a project's limits are checked where entries apply. */
     public static final int CHECKS_AT_APPLY = 4;
 

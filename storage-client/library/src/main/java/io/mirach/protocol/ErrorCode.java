@@ -109,6 +109,9 @@ public enum ErrorCode {
     NO_BACKUP_WORKER(105, Handling.FAIL),
     NO_SUCH_POOL(106, Handling.FAIL),
 
+    /** The identity provider cannot be reached, or answers wrongly. */
+    SSO_FAILED(115, Handling.FAIL),
+
     NO_SUCH_ALERT_TARGET(120, Handling.FAIL),
     /** A node could not send its test message to an alert target. */
     ALERT_FAILED(121, Handling.FAIL);

@@ -144,7 +144,7 @@ public final class Authenticator {
                         ErrorCode.UNAUTHENTICATED,
                         "a token or key is missing, unknown, expired or revoked")
                 .withRemedy(
-                        "mirach login CODE; an administrator, or root on a node, gets one by 'mirach user add'");
+                        "mirach login CODE; an administrator, or root on a node, gets one by 'mirach user add'. With single sign-on: mirach login --sso");
     }
 
     /** Notes a refusal for the audit log. */

@@ -87,6 +87,19 @@ public final class Credentials {
                 Optional.empty());
     }
 
+    /** To get a token: it recognises nodes by their CA, and proves nothing. For HTTP only. */
+    public static Credentials ofStranger(List<X509Certificate> authorities) {
+        return new Credentials(
+                Keyring.NONE,
+                Optional.of(PeerCheck.ofNodesOf(authorities, Optional.empty(), () -> {})),
+                Optional.empty());
+    }
+
+    /** Recognises the same nodes, and proves nothing. */
+    public Credentials asStranger() {
+        return new Credentials(Keyring.NONE, nodes, Optional.empty());
+    }
+
     /** To redeem a code: TLS to the keys that it names. */
     public static Credentials ofCode(JoinCode code) {
         return new Credentials(

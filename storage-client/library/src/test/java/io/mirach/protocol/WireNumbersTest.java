@@ -36,7 +36,8 @@ class WireNumbersTest {
                                 + " STALE_REVISION=90"
                                 + " NO_SUCH_BACKUP=100 NO_SUCH_KEY=101 BACKUP_DAMAGED=102"
                                 + " STORE_FAILED=103 KEY_UNAVAILABLE=104 NO_BACKUP_WORKER=105"
-                                + " NO_SUCH_POOL=106 NO_SUCH_ALERT_TARGET=120 ALERT_FAILED=121");
+                                + " NO_SUCH_POOL=106 SSO_FAILED=115"
+                                + " NO_SUCH_ALERT_TARGET=120 ALERT_FAILED=121");
     }
 
     @Test

@@ -35,6 +35,7 @@ public final class AccessCommandProvider implements CommandProvider {
                 new LoginCommands.LogIn(),
                 new LoginCommands.LogOut(),
                 new ConsoleCommand(),
+                new SsoCommands(),
                 new UserCommands.User(),
                 new UserCommands.Tokens(),
                 new AccessCommands(),

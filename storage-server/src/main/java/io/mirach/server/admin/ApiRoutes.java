@@ -49,6 +49,7 @@ final class ApiRoutes {
         AlertRoutes.add(routes.about("Alerts"));
         AccessRoutes.add(routes.about("Access"));
         SessionRoutes.add(routes.about("Access"));
+        SsoRoutes.add(routes.about("Access"));
         new DryRuns(routes.rows).addTo(routes);
         return routes;
     }

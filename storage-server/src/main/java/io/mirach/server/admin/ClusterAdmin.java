@@ -34,6 +34,8 @@ import io.mirach.server.admin.node.RecoveryAdmin;
 import io.mirach.server.admin.node.ScrubAdmin;
 import io.mirach.server.admin.pool.MoveAdmin;
 import io.mirach.server.admin.pool.PoolAdmin;
+import io.mirach.server.admin.sso.ProviderLink;
+import io.mirach.server.admin.sso.SsoAdmin;
 import io.mirach.server.admin.volume.CloneAdmin;
 import io.mirach.server.admin.volume.Creations;
 import io.mirach.server.admin.volume.EncryptionAdmin;
@@ -320,6 +322,10 @@ public final class ClusterAdmin {
 
     GrantAdmin grantAdmin() {
         return new GrantAdmin(leader, nodeAdmin(), parts.observations(), parts.clock());
+    }
+
+    SsoAdmin ssoAdmin(ProviderLink link) {
+        return new SsoAdmin(leader, link, parts.clock());
     }
 
     ClosingAdmin closingAdmin() {

@@ -262,7 +262,10 @@ public record MetaRebuild(
         return grants;
     }
 
-    /** Codes may have been used or revoked. The CA stays the survivor's, which has its key. */
+    /**
+     * Codes may have been used or revoked, and single sign-on restricted or removed. The CA stays
+     * the survivor's, which has its key.
+     */
     private Security secured(Security known, long floor) {
         Trust newest =
                 trust.filter(told -> told.version() > known.trust().version())
@@ -279,7 +282,9 @@ public record MetaRebuild(
                         known.authority(),
                         Map.of(),
                         certificates,
-                        known.revoked())
+                        known.revoked(),
+                        known.sso())
+                .withSso(Optional.empty())
                 .withRevokedKeysOf(known.trust());
     }
 }

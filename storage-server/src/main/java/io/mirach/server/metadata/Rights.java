@@ -38,6 +38,9 @@ public final class Rights {
                         image);
                 TrustRules.requireOwnId(security, use.digest());
                 done = change.apply(state, image);
+            } else if (change instanceof TrustCommand.SsoLogin) {
+                // The leader has checked the provider's proof. The caller has no token yet.
+                done = change.apply(state, image);
             } else {
                 done = ordered(TrustRules.asOfNow(sender, security.trust()), change, state, image);
             }
@@ -55,7 +58,7 @@ public final class Rights {
     private static MetaTransition ordered(
             Caller caller, MetaCommand change, MetaState state, ClusterImage image) {
         for (MetaCommand part : CommandParts.of(change, MetaCommand.class)) {
-            requireAllowed(caller, part, state.security().orElseThrow().trust(), image);
+            requireAllowed(caller, part, state.security().orElseThrow(), image);
         }
         CommandParts.of(change, Grant.class)
                 .forEach(grant -> TrustRules.requireProjects(grant, image));
@@ -76,7 +79,14 @@ public final class Rights {
     }
 
     private static void requireAllowed(
-            Caller caller, MetaCommand command, Trust trust, ClusterImage image) {
+            Caller caller, MetaCommand command, Security security, ClusterImage image) {
+        Trust trust = security.trust();
+        // The exceptions only take access away. A new kind of credential is refused by default.
+        if (command instanceof TrustCommand
+                && !(command instanceof TrustCommand.Revoke)
+                && !command.equals(new TrustCommand.SetClosed(true))) {
+            TrustRules.requireNoSso(caller);
+        }
         if (command instanceof AccessCommand.Attach attach) {
             image.volumes()
                     .find(attach.volume())
@@ -102,7 +112,13 @@ public final class Rights {
         } else if (command instanceof NodeCommand.EvictGateway removal) {
             TrustRules.requireRemovable(caller, removal.name(), trust);
         } else if (command instanceof VolumeCommand.RemoveProject removal) {
+            TrustRules.requireNoSsoRule(security, removal.name());
             TrustRules.requireNoMembers(trust, removal.name());
+        } else if (command instanceof TrustCommand.SetSso set) {
+            set.sso()
+                    .settings()
+                    .namedProjects()
+                    .forEach(project -> TrustRules.requireProject(project, image));
         }
     }
 

@@ -6,6 +6,7 @@ import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.trust.Authority;
 import io.mirach.server.metadata.trust.Invitation;
 import io.mirach.server.metadata.trust.Security;
+import io.mirach.server.metadata.trust.Sso;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import org.pcollections.TreePMap;
  * <pre>
  * trust  authority  invitation/DIGEST  certificate/DIGEST  audit/NUMBER  audit-delivered
  * revoked/DIGEST  from level 4 on
+ * sso             from level 6 on
  * </pre>
  *
  * An instance gathers them as they are read. Confined to one thread.
@@ -27,6 +29,7 @@ final class SecurityRecords {
     private static final String INVITATION = "invitation";
     private static final String CERTIFICATE = "certificate";
     private static final String REVOKED = "revoked";
+    private static final String SSO = "sso";
     private static final String AUDIT = "audit";
     private static final String DELIVERED = "audit-delivered";
 
@@ -35,6 +38,7 @@ final class SecurityRecords {
     private final Map<String, Invitation> invitations = new HashMap<>();
     private final Map<String, Security.Issued> certificates = new HashMap<>();
     private final Map<String, String> revoked = new HashMap<>();
+    private Optional<Sso> sso = Optional.empty();
     private TreePMap<Long, AuditRecord> audit = TreePMap.empty();
     private long delivered;
 
@@ -55,6 +59,11 @@ final class SecurityRecords {
                     before.map(Security::certificates).orElse(Map.of()),
                     now.certificates());
             changes.between(REVOKED, before.map(Security::revoked).orElse(Map.of()), now.revoked());
+            if (!before.flatMap(Security::sso).equals(now.sso())) {
+                now.sso()
+                        .ifPresentOrElse(
+                                next -> changes.put(SSO, next), () -> changes.deletes().add(SSO));
+            }
         }
         AuditLog old = from.audit();
         AuditLog log = to.audit();
@@ -79,6 +88,7 @@ final class SecurityRecords {
             case CERTIFICATE ->
                     certificates.put(key[1], MetaRecords.read(value, Security.Issued.class));
             case REVOKED -> revoked.put(key[1], MetaRecords.read(value, String.class));
+            case SSO -> sso = Optional.of(MetaRecords.read(value, Sso.class));
             case AUDIT ->
                     audit =
                             audit.plus(
@@ -100,7 +110,8 @@ final class SecurityRecords {
                                 authority.orElseThrow(),
                                 invitations,
                                 certificates,
-                                revoked));
+                                revoked,
+                                sso));
     }
 
     AuditLog audit() {

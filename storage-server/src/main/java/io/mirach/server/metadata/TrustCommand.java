@@ -10,8 +10,10 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.trust.Authority;
 import io.mirach.server.metadata.trust.Invitation;
 import io.mirach.server.metadata.trust.Security;
+import io.mirach.server.metadata.trust.Sso;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Changes of who has access. The map's version stays as it is. */
 public sealed interface TrustCommand extends MetaCommand {
@@ -200,6 +202,60 @@ public sealed interface TrustCommand extends MetaCommand {
         @Override
         public String described() {
             return "renew token " + Trust.idOf(digest);
+        }
+    }
+
+    /** See {@link Security#withSso}. */
+    record SetSso(Sso sso) implements TrustCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.SSO;
+        }
+
+        @Override
+        public Security change(Security before) {
+            return before.withSso(Optional.of(sso));
+        }
+
+        @Override
+        public String described() {
+            return "single sign-on at " + sso;
+        }
+    }
+
+    record RemoveSso() implements TrustCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.SSO;
+        }
+
+        @Override
+        public Security change(Security before) {
+            return before.withSso(Optional.empty());
+        }
+    }
+
+    /**
+     * See {@link Security#logIn}.
+     *
+     * @param subject the provider's id of the user, for the audit log
+     */
+    record SsoLogin(UUID settings, String digest, Grant grant, String subject, long nowMs)
+            implements TrustCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.SSO;
+        }
+
+        @Override
+        public Security change(Security before) {
+            return before.logIn(settings, digest, grant, nowMs);
+        }
+
+        @Override
+        public String described() {
+            return "token %s for %s, subject %s"
+                    .formatted(Trust.idOf(digest), TrustCommand.described(grant), subject);
         }
     }
 

@@ -34,7 +34,7 @@ public record ServerKey(KeyPair key, String certificate, String ca) {
                 ca.certificates());
     }
 
-    SSLContext context() throws GeneralSecurityException, IOException {
+    public SSLContext context() throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         char[] none = new char[0];

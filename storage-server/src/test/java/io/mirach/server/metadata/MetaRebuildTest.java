@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
@@ -15,6 +16,7 @@ import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.server.metadata.trust.Security;
+import io.mirach.server.metadata.trust.Sso;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -167,6 +169,20 @@ class MetaRebuildTest {
         assertThat(after(new SnapshotCommand.DeleteSnapshot(DB, 1, 0)).snapshots())
                 .extracting(Snapshot::state)
                 .containsExactly(Snapshot.State.READY);
+    }
+
+    @Test
+    void singleSignOnIsOffAndItsTokensAreRevoked() {
+        MetaState secured = MetaFixtures.secured(ClusterLevel.NEWEST, true);
+        Sso sso = SsoRightsTest.sso(1, SsoRightsTest.ADMINS);
+        Security known = secured.security().orElseThrow().withSso(Optional.of(sso));
+        Trust newest =
+                known.logIn(sso.id(), "token", SsoRightsTest.ADMINS.grantTo("alice", 9), 1).trust();
+
+        Security next = rebuilt(secured.with(known), Optional.of(newest)).security().orElseThrow();
+
+        assertThat(next.sso()).isEmpty();
+        assertThat(next.trust().grants()).isEqualTo(known.trust().grants());
     }
 
     @Test

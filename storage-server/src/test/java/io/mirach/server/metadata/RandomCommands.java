@@ -19,6 +19,7 @@ import io.mirach.model.alert.AlertTarget;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.Json;
+import io.mirach.server.metadata.trust.Sso;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -158,6 +159,9 @@ final class RandomCommands {
                                     List.of(),
                                     List.of(),
                                     NUMBERS[random.nextInt(NUMBERS.length)]));
+        } else if (type == Sso.class && random.nextInt(8) > 0) {
+            return Json.mapper()
+                    .valueToTree(SsoRightsTest.sso(random.nextInt(4), SsoRightsTest.ADMINS));
         } else if (type == HostSecrets.class && random.nextInt(8) > 0) {
             return Json.mapper().valueToTree(HostSecrets.parse(SECRET_OF_ZEROES, Optional.empty()));
         } else if (type == AlertTarget.class && random.nextInt(8) > 0) {

@@ -55,6 +55,7 @@ class RecoveredFieldsTest {
         the groups tell the size: SizeOrder.version SizeOrder.pendingBytes SizeOrder.reconnect
         comparisons and a move of the meta group start over: Proofs.all Proofs.generation ReplicaSet.move
         codes may have been used: Security.invitations
+        groups may have lost their roles: Security.sso
         moves are taken back: SlotMoves.poolChanges Retirement.groups Retirement.pools
         a preempt may be lost: VolumeAccess.reservations
         new chains begin: Chain.phase Chain.split Schedule.chains Index.chains Index.schedules
@@ -91,6 +92,8 @@ class RecoveredFieldsTest {
         given.put("Gateway.nvmeUris", List.of("nvme://127.0.0.1:4420"));
         given.put("Chain.phase", Chain.Phase.SCHEDULED);
         given.put("Invitation.grant", Grant.ofNode("node"));
+        given.put("SsoSettings.issuer", "https://id.test");
+        given.put("SsoRule.role", Role.PROJECT_USER);
         given.put("Trust.grants", grants());
         // A volume in the trash has neither a schedule nor a follower.
         if (trashed) {

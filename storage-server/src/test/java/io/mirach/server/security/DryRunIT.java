@@ -27,6 +27,7 @@ import io.mirach.server.admin.ApiDescription;
 import io.mirach.server.admin.BackupExamples;
 import io.mirach.server.admin.http.InnerRequest;
 import io.mirach.server.admin.http.Route;
+import io.mirach.server.admin.sso.FakeProvider;
 import io.mirach.server.alert.WebhookServer;
 import io.mirach.server.simulation.Vault;
 import io.mirach.tls.Credentials;
@@ -86,6 +87,8 @@ class DryRunIT {
                     "createSession",
                     "deleteSession",
                     "createLoginLink",
+                    "beginSsoLogin",
+                    "finishSsoLogin",
                     "getBackupWork",
                     "reportBackupWork");
     private static final List<Route> CHANGING =
@@ -129,14 +132,16 @@ class DryRunIT {
     private final Vault vault = new Vault(() -> {});
     private Path folder;
     private ClosedCluster cluster;
+    private FakeProvider provider;
     private HttpClient http;
     private Credentials admin;
     private Credentials dora;
     private int sent;
 
     @BeforeAll
-    void start(@TempDir Path temporary) throws IOException {
+    void start(@TempDir Path temporary) throws Exception {
         folder = temporary;
+        provider = new FakeProvider();
         cluster = new ClosedCluster(folder, 3, Optional.empty(), Optional.of(vault));
         admin = cluster.admin().credentials();
         dora = cluster.user(Role.ADMIN, "dora");
@@ -145,6 +150,7 @@ class DryRunIT {
 
     @AfterAll
     void stop() {
+        provider.close();
         cluster.close();
     }
 
@@ -235,13 +241,17 @@ class DryRunIT {
                 Json.mapper()
                         .writeValueAsString(
                                 Pem.of(cluster.gatewayKeyring("qemu").makeKey().getPublic()));
+        String issuer =
+                "\"%s\", \"caPem\": %s"
+                        .formatted(provider.issuer, Json.mapper().writeValueAsString(provider.ca));
         for (MatchResult example : EXAMPLE.matcher(examples).results().toList()) {
             Call call =
                     new Call(
                             example.group(1),
                             session.filled(example.group(2)),
                             Optional.ofNullable(example.group(3))
-                                    .map(body -> session.filled(body).replace("PEM", pem)),
+                                    .map(body -> session.filled(body).replace("PEM", pem))
+                                    .map(body -> body.replace("\"https://id.invalid\"", issuer)),
                             Optional.empty());
             if (example.group(4) != null) {
                 await(example.group())

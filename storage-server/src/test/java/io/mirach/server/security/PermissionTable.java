@@ -16,6 +16,7 @@ import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.key.MasterKeyCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
+import io.mirach.admin.sso.SsoCalls;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
@@ -157,6 +158,7 @@ final class PermissionTable {
                 List.of(
                         Routes.class,
                         BackupPaths.class,
+                        SsoCalls.class,
                         PoolClient.class,
                         MoveClient.class,
                         MasterKeyCalls.class,

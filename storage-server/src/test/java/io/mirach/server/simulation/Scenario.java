@@ -162,6 +162,8 @@ final class Scenario {
                 tenants.get(1)::act,
                 "the driver",
                 driver.get()::act,
+                "the user of single sign-on",
+                new SsoUser(cluster)::act,
                 "the administrator",
                 administrator);
     }

@@ -35,6 +35,10 @@ public record GrantRequest(
         if (role == null || name == null || name.isEmpty()) {
             throw new IllegalArgumentException("role and name are needed");
         }
+        if (name.startsWith(Grant.SSO_PREFIX)) {
+            throw new IllegalArgumentException(
+                    "names that begin with " + Grant.SSO_PREFIX + " are for single sign-on");
+        }
         projects = projects == null ? List.of() : List.copyOf(projects);
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
         // Fails now rather than when it is used.

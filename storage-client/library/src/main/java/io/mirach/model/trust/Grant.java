@@ -31,10 +31,13 @@ public record Grant(
     /** Among a gateway's projects. */
     public static final String ALL_PROJECTS = "*";
 
+    /** Begins the names of users from single sign-on. No administrator can give such a name. */
+    public static final String SSO_PREFIX = "sso:";
+
     private static final int MAX_LIST = 64;
     private static final Pattern MACHINE = Pattern.compile("([A-Za-z0-9][A-Za-z0-9._-]{0,254})?");
     private static final Pattern USER =
-            Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{M}\\p{N}._@+-]{0,127}");
+            Pattern.compile("(" + SSO_PREFIX + ")?[\\p{L}\\p{N}][\\p{L}\\p{M}\\p{N}._@+-]{0,127}");
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9:][A-Za-z0-9._:-]{0,252}");
 
     public Grant {
@@ -127,12 +130,20 @@ public record Grant(
 
     /** The lowest level of a cluster that can have it. */
     public int level() {
+        if (bySso()) {
+            return ClusterLevel.SSO;
+        }
         if (runsBackups()) {
             return ClusterLevel.BACKUPS;
         }
         return role == Role.PLATFORM || ordersOf.isPresent()
                 ? ClusterLevel.PLATFORMS
                 : ClusterLevel.TRUST;
+    }
+
+    /** Whether it is of a login by single sign-on. */
+    public boolean bySso() {
+        return name.startsWith(SSO_PREFIX);
     }
 
     public boolean runsBackups() {

@@ -5,6 +5,7 @@ import io.javalin.http.Context;
 import io.mirach.admin.ErrorView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.access.SessionView;
+import io.mirach.admin.sso.SsoCalls;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Permission;
@@ -25,8 +26,10 @@ import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -51,6 +54,8 @@ public final class ApiCallers {
     private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
     private static final Pattern BEARER = Pattern.compile("(?i)Bearer +(.*)");
     private static final Duration LAG = Duration.ofSeconds(2);
+    private static final Set<String> WAYS_IN =
+            Set.of(Routes.JOIN, Routes.JOIN_CHECK, SsoCalls.LOGIN, SsoCalls.TOKEN);
 
     private final Authenticator authenticator;
     private final String node;
@@ -122,9 +127,7 @@ public final class ApiCallers {
         if (caller.role() == Role.ANYONE && request.header(LeaderForwarding.HOP_HEADER) == null) {
             authenticator.calledAnonymously(caller.address());
         }
-        boolean joins =
-                request.path().equals(Routes.JOIN) || request.path().equals(Routes.JOIN_CHECK);
-        if (!joins || !request.req().isSecure()) {
+        if (!WAYS_IN.contains(request.path()) || !request.req().isSecure()) {
             require(request, Permission.LOCATE);
         }
     }
@@ -204,6 +207,23 @@ public final class ApiCallers {
         }
         sessions.begin(request, user);
         served(request, user);
+    }
+
+    /**
+     * For a request that has arrived whole, and may take longer than a stranger's connection lasts.
+     * The connection ends with the answer instead.
+     */
+    public void keepUntilAnswered(Context request) {
+        if (of(request).role() == Role.STRANGER && request.header(HEADER) == null) {
+            request.header("Connection", "close");
+            authenticator.strangers().known(ApiConnectors.transportOf(request));
+        }
+    }
+
+    /** From now on, the audit log has this name for a refusal. It gives no rights. */
+    public static void name(Context request, String name) {
+        request.attribute(
+                ATTRIBUTE, new Caller(Role.STRANGER, name, List.of(), "", of(request).address()));
     }
 
     public void logOut(Context request) {

@@ -11,7 +11,9 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -25,6 +27,7 @@ import java.util.stream.Stream;
  * @param invitations by the digest of a code's secret
  * @param certificates the newest of each machine, by the digest of its key
  * @param revoked whose each key was that has left the trust, by its digest; from level 4 on
+ * @param sso from level 6 on
  */
 public record Security(
         Trust trust,
@@ -32,7 +35,8 @@ public record Security(
         Map<String, Invitation> invitations,
         Map<String, Issued> certificates,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-                Map<String, String> revoked) {
+                Map<String, String> revoked,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Sso> sso) {
     /** The name that {@link #revoke} has for one key, token or code. */
     public static final String BY_ID = "id";
 
@@ -41,7 +45,9 @@ public record Security(
     private static final long BYTES_PER_GRANT = 60;
     private static final int MAX_INVITATIONS = 2000;
     public static final int MAX_ENROLLED = 1000;
-    // What platforms cannot take, so that administrators can still make tokens and add nodes.
+    public static final int MAX_SSO_LOGINS = 16;
+    // What platforms and single sign-on cannot take, so that administrators can still make tokens
+    // and add nodes.
     private static final int RESERVED_TRUST_BYTES = MAX_TRUST_BYTES / 4;
 
     /**
@@ -63,7 +69,8 @@ public record Security(
                 authority,
                 Map.of(),
                 Map.of(),
-                Map.of());
+                Map.of(),
+                Optional.empty());
     }
 
     private Security with(Trust next) {
@@ -72,11 +79,13 @@ public record Security(
                 authority,
                 invitations,
                 kept(certificates, (digest, issued) -> next.grants().containsKey(digest)),
-                revoked);
+                revoked,
+                sso);
     }
 
     private Security keeping(BiPredicate<String, Invitation> chosen) {
-        return new Security(trust, authority, kept(invitations, chosen), certificates, revoked);
+        return new Security(
+                trust, authority, kept(invitations, chosen), certificates, revoked, sso);
     }
 
     private Security with(String secretDigest, Invitation invitation) {
@@ -85,7 +94,8 @@ public record Security(
                 authority,
                 ClusterImage.shared(invitations).plus(secretDigest, invitation),
                 certificates,
-                revoked);
+                revoked,
+                sso);
     }
 
     private static <V> Map<String, V> kept(Map<String, V> all, BiPredicate<String, V> chosen) {
@@ -114,7 +124,8 @@ public record Security(
                         next,
                         invitations,
                         certificates,
-                        revoked);
+                        revoked,
+                        sso);
     }
 
     public Security certified(String digest, Issued issued) {
@@ -125,7 +136,8 @@ public record Security(
                         authority,
                         invitations,
                         ClusterImage.shared(certificates).plus(digest, issued),
-                        revoked);
+                        revoked,
+                        sso);
     }
 
     /** Remembers the keys that an earlier trust had and this one lacks. */
@@ -138,7 +150,7 @@ public record Security(
                                 all.put(digest, grant.role().kind() + " " + grant.name());
                             }
                         });
-        return new Security(trust, authority, invitations, certificates, all);
+        return new Security(trust, authority, invitations, certificates, all, sso);
     }
 
     /** Without the codes that are not used yet. */
@@ -155,7 +167,8 @@ public record Security(
                 authority,
                 ClusterImage.shared(invitations).plusAll(open),
                 certificates,
-                revoked);
+                revoked,
+                sso);
     }
 
     public Security invite(String secretDigest, Invitation invitation) {
@@ -292,6 +305,61 @@ public record Security(
     public static MirachException nameTaken(String gateway) {
         return new MirachException(ErrorCode.CONFLICT, "another gateway is named '" + gateway + "'")
                 .withRemedy("choose another name, or remove that gateway first");
+    }
+
+    /** Other settings end all logins, because those may have rested on the old ones. */
+    public Security withSso(Optional<Sso> next) {
+        if (next.filter(now -> sso.filter(now::hasSettingsOf).isPresent()).isPresent()) {
+            return this;
+        }
+        return new Security(
+                trust.without((digest, grant) -> grant.bySso()),
+                authority,
+                invitations,
+                certificates,
+                revoked,
+                next);
+    }
+
+    /**
+     * Trusts the token of a user whom the provider has vouched for. It ends that user's tokens with
+     * another role, and the oldest beyond {@link #MAX_SSO_LOGINS}.
+     *
+     * @param settings the {@link Sso#id} by which the user was judged
+     */
+    public Security logIn(UUID settings, String digest, Grant grant, long nowMs) {
+        if (!grant.bySso() || sso.filter(now -> now.id().equals(settings)).isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT, "the settings of single sign-on have just changed")
+                    .withRemedy("log in again");
+        }
+        List<String> newest =
+                trust.grants().entrySet().stream()
+                        .filter(each -> !each.getKey().equals(digest))
+                        .filter(
+                                each ->
+                                        each.getValue()
+                                                .equals(
+                                                        grant.with(
+                                                                grant.name(),
+                                                                each.getValue().expiresAtMs())))
+                        .sorted(
+                                Map.Entry.<String, Grant>comparingByValue(
+                                                Comparator.comparingLong(Grant::expiresAtMs)
+                                                        .reversed())
+                                        .thenComparing(Map.Entry.comparingByKey()))
+                        .limit(MAX_SSO_LOGINS - 1)
+                        .map(Map.Entry::getKey)
+                        .toList();
+        Trust left =
+                trust.without(
+                        (other, its) ->
+                                its.name().equals(grant.name())
+                                        && !other.equals(digest)
+                                        && !newest.contains(other));
+        Security next = with(left).grant(digest, grant, false, nowMs);
+        requireWithin(next.trust, MAX_TRUST_BYTES - RESERVED_TRUST_BYTES);
+        return next;
     }
 
     /** Has a token end one life from now. One that has ended stays so. */

@@ -71,6 +71,29 @@ public final class TrustRules {
         }
     }
 
+    /** A login by single sign-on must leave nothing behind that gets past the provider. */
+    public static void requireNoSso(Caller caller) {
+        if (caller.name().startsWith(Grant.SSO_PREFIX)) {
+            throw new MirachException(
+                            ErrorCode.FORBIDDEN,
+                            "a login by single sign-on may not create credentials, or change how"
+                                    + " callers authenticate")
+                    .withRemedy("do this as root on a node");
+        }
+    }
+
+    /** Fails with CONFLICT if a group would get the next project of that name. */
+    public static void requireNoSsoRule(Security security, String project) {
+        if (security.sso()
+                .filter(sso -> sso.settings().namedProjects().contains(project))
+                .isPresent()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "single sign-on gives a group access to project " + project)
+                    .withRemedy("repeat 'mirach sso set' without that group");
+        }
+    }
+
     /** Fails with NO_SUCH_GATEWAY for a tenant, unless the gateway is for its orders alone. */
     public static void requireRemovable(Caller caller, String gateway, Trust trust) {
         if (caller.role().isTenant()

@@ -13,6 +13,7 @@ import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.key.MasterKeyCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
+import io.mirach.admin.sso.SsoCalls;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.protocol.ErrorCode;
@@ -73,6 +74,7 @@ class OpenApiTest {
                 List.of(
                         Routes.class,
                         BackupPaths.class,
+                        SsoCalls.class,
                         PoolClient.class,
                         MoveClient.class,
                         MasterKeyCalls.class,
@@ -227,6 +229,8 @@ class OpenApiTest {
         return switch (field) {
             case "path" -> "/disks/4";
             case "host" -> "nqn.2026-01.com.example:host7";
+            case "issuer" -> "https://id.example.com";
+            case "verifier" -> "f".repeat(64);
             case "snapshots" -> "db@monday";
             case "digest", "keySha256" -> "0".repeat(64);
             case "publicKey" -> {
