@@ -87,6 +87,15 @@ class ClosedConsoleIT extends ConsoleCases {
     }
 
     @Test
+    void singleSignOnLogsInWithASecondFactorThroughAProxy(@TempDir Path home) throws IOException {
+        RealClient.require("glewlwyd", "sqlite3");
+        // Chromium trusts the proxy's certificate already, which is for the same address.
+        try (var provider = new Glewlwyd(home.resolve("provider"), proxy.certificate, proxy.key)) {
+            new SingleSignOn(cluster, provider, proxy.url() + "/", home).check(chromium);
+        }
+    }
+
+    @Test
     void aTenantFindsNothingOfAnotherProjectAndLeavesWithTheirToken() {
         for (String project : List.of("ours", "foreign")) {
             cluster.mirach("project set " + project);

@@ -22,11 +22,13 @@ final class Nginx implements AutoCloseable {
             """;
 
     final Path certificate;
+    final Path key;
     private final int port = LoopbackPorts.findFree(1);
     private final Command.Running process;
 
     Nginx(Path folder, ConsoleCluster cluster, int node) throws IOException {
         certificate = folder.resolve("proxy.pem");
+        key = folder.resolve("proxy.key");
         shell(
                         folder,
                         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=proxy"

@@ -30,11 +30,13 @@ final class Tab implements AutoCloseable {
     final Page page;
     private final String root;
     private final List<String> requests = new ArrayList<>();
+    private final List<String> sites = new ArrayList<>();
     private final List<String> faults = new ArrayList<>();
 
     Tab(Page page, String link) {
         this.page = page;
         this.root = link.replaceFirst("#.*", "");
+        sites.add(root);
         page.setDefaultTimeout(PATIENCE_MS);
         page.onRequest(request -> requests.add(request.url()));
         page.onRequestFailed(
@@ -65,6 +67,10 @@ final class Tab implements AutoCloseable {
         page.navigate(root + "#" + view);
         assertThat(page).hasTitle(Pattern.compile("^" + heading + " "));
         lacks("Loading…");
+    }
+
+    void mayVisit(String site) {
+        sites.add(site);
     }
 
     void shows(String text) {
@@ -106,6 +112,6 @@ final class Tab implements AutoCloseable {
     public void close() {
         page.close();
         assertThat(faults).isEmpty();
-        assertThat(requests).isNotEmpty().allMatch(url -> url.startsWith(root));
+        assertThat(requests).isNotEmpty().allMatch(url -> sites.stream().anyMatch(url::startsWith));
     }
 }
