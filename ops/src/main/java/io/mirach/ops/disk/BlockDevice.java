@@ -5,6 +5,7 @@ import io.mirach.host.DiskUsers;
 import io.mirach.host.Machine;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.node.dir.DeviceStack;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -49,10 +50,10 @@ record BlockDevice(Path file, Path sys, long sizeBytes, String sequence) {
     }
 
     static BlockDevice at(Path path) throws IOException {
-        long number = (Long) Files.getAttribute(path, "unix:rdev");
-        long major = (number >> 8) & 0xfff;
-        long minor = (number & 0xff) | ((number >> 12) & 0xfff00);
-        Path sys = Path.of("/sys/dev/block", major + ":" + minor).toRealPath();
+        Path sys =
+                DeviceStack.ofDevice(path)
+                        .orElseThrow(() -> new IOException("sysfs lacks " + path))
+                        .sys();
         return new BlockDevice(
                 path.toRealPath(),
                 sys,
@@ -133,6 +134,13 @@ record BlockDevice(Path file, Path sys, long sizeBytes, String sequence) {
     void requireNoVolume() throws IOException {
         if (isOnVolume(sys)) {
             throw unfit("is a mapped Mirach volume, or is stored on one");
+        }
+    }
+
+    /** By itself, the mapping would get no line in crypttab. */
+    void requireNoOwnMapping() throws IOException {
+        if (attribute(sys, "dm/name").matches("mirach-" + LuksDisk.UUID.pattern())) {
+            throw unfit("is the unlocked form of a disk that Mirach has encrypted");
         }
     }
 

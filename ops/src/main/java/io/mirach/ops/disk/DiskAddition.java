@@ -1,9 +1,11 @@
 package io.mirach.ops.disk;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.disk.DiskEncryptionCalls;
 import io.mirach.cli.cluster.LocalDisks;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.RecoveryKey;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -20,7 +22,8 @@ public final class DiskAddition implements LocalDisks {
             NodeHost host = new NodeHost(Path.of("/"), Files.getOwner(socket).getName());
             boolean service = new ServiceConfig(host).hasSocket(socket);
             if (BlockDevice.isAt(disk)) {
-                DiskPreparation steps = DiskPreparation.check(host, List.of(disk), wipe);
+                DiskPreparation steps =
+                        DiskPreparation.check(host, List.of(disk), wipe, recoveryKey(socket));
                 steps.adopted().forEach(owner -> requireMissing(socket, owner));
                 return Optional.of(
                         new Addition(host, steps, steps.dataDirs().get(0), true, service));
@@ -30,6 +33,21 @@ public final class DiskAddition implements LocalDisks {
                     : Optional.empty();
         } catch (IOException e) {
             throw DiskPreparation.cannot("check " + disk, e);
+        }
+    }
+
+    private static Optional<DiskPreparation.KeySource> recoveryKey(Path socket) {
+        try {
+            return DiskEncryptionCalls.show(AdminClient.ofSocket(socket))
+                    .publicKey()
+                    .map(RecoveryKey::parse)
+                    .map(key -> () -> key);
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.INVALID_ARGUMENT) {
+                throw e;
+            }
+            // A release that lacks the route cannot be in a cluster with a recovery key.
+            return Optional.empty();
         }
     }
 
@@ -62,7 +80,11 @@ public final class DiskAddition implements LocalDisks {
                                 + (done
                                         ? " from /etc/fstab and data-dirs."
                                         : " from /etc/fstab. Remove it from data-dirs too.")
-                                + " Unmount it before you pull the disk.");
+                                + (new PreparedDevices(host).encryptedAt(dataDir).isPresent()
+                                        ? " Before you pull the disk, run 'mirach disk erase "
+                                                + dataDir
+                                                + "'."
+                                        : " Unmount it before you pull the disk."));
                 progress.flush();
             }
         } catch (IOException e) {
@@ -76,8 +98,9 @@ public final class DiskAddition implements LocalDisks {
 
     private static Optional<Plan> checkDirectory(NodeHost host, Path socket, Path directory)
             throws IOException, InterruptedException {
+        Optional<DiskPreparation.KeySource> key = recoveryKey(socket);
         try {
-            DiskPreparation steps = DiskPreparation.check(host, List.of(directory), false);
+            DiskPreparation steps = DiskPreparation.check(host, List.of(directory), false, key);
             steps.owners().forEach(owner -> requireMissing(socket, owner));
             // The node gets the path as it was given, because device classes go by path.
             return Optional.of(new Addition(host, steps, directory, false, true));

@@ -3,6 +3,7 @@ package io.mirach.ops.disk;
 import io.mirach.model.Printable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.RecoveryKey;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.channels.FileChannel;
@@ -21,10 +22,23 @@ import java.util.stream.Stream;
  */
 public final class DiskPreparation {
     private final NodeHost host;
+    private final Optional<KeySource> encryption;
     private final List<PlannedDisk> disks = new ArrayList<>();
 
-    private DiskPreparation(NodeHost host) {
+    /** Gives the recovery key. It is asked once, after the confirmation and before any change. */
+    public interface KeySource {
+        RecoveryKey get() throws InterruptedException;
+    }
+
+    private DiskPreparation(NodeHost host, Optional<KeySource> encryption) {
         this.host = host;
+        this.encryption = encryption;
+    }
+
+    /** As the other {@code check}, for a cluster without a recovery key. */
+    public static DiskPreparation check(NodeHost host, List<Path> disks, boolean wipe)
+            throws InterruptedException {
+        return check(host, disks, wipe, Optional.empty());
     }
 
     /**
@@ -33,10 +47,12 @@ public final class DiskPreparation {
      * @param disks blank devices, empty or new directories, or data disks of one node. The caller
      *     decides by the {@link #owners} whether that is the right node.
      * @param wipe whether to format all devices that this machine does not use, whatever they hold
+     * @param encryption present if all new disks must be encrypted
      */
-    public static DiskPreparation check(NodeHost host, List<Path> disks, boolean wipe)
+    public static DiskPreparation check(
+            NodeHost host, List<Path> disks, boolean wipe, Optional<KeySource> encryption)
             throws InterruptedException {
-        DiskPreparation plan = new DiskPreparation(host);
+        DiskPreparation plan = new DiskPreparation(host, encryption);
         for (Path path : disks) {
             try {
                 plan.add(path, wipe);
@@ -46,6 +62,20 @@ public final class DiskPreparation {
         }
         DiskOwner.requireOneNode(plan.owners());
         return plan;
+    }
+
+    static MirachException lacksRecoveryKey() {
+        return new MirachException(
+                        ErrorCode.CONFLICT,
+                        "this machine has encrypted disks, and this command has no recovery key for a further one")
+                .withRemedy(
+                        "give 'mirach setup' the option --encrypt, or 'mirach join' a new token. If the cluster has no recovery key, run 'mirach cluster encrypt DIR'");
+    }
+
+    /** Whether Mirach has encrypted one of the devices, or will. */
+    public boolean hasEncryptedDevice() {
+        return disks.stream()
+                .anyMatch(disk -> disk instanceof PlannedDevice device && device.encrypted());
     }
 
     public static boolean isDevice(Path path) {
@@ -59,7 +89,7 @@ public final class DiskPreparation {
     /** What {@link #check} finds on a device, as a sentence. Fails as that does. */
     public static String describeDevice(NodeHost host, Path path) throws InterruptedException {
         try {
-            PlannedDevice planned = PlannedDevice.check(host, path, List.of(), false);
+            PlannedDevice planned = PlannedDevice.check(host, path, List.of(), false, false);
             return planned.device().described()
                     + (planned.action() == PlannedDevice.Action.FORMAT
                             ? " is blank and unused"
@@ -78,8 +108,8 @@ public final class DiskPreparation {
         requireNoLinkOf(host.userId(), path);
         PlannedDisk disk =
                 BlockDevice.isAt(path)
-                        ? PlannedDevice.check(host, path, dataDirs(), wipe)
-                        : PlannedDirectory.check(host, path);
+                        ? PlannedDevice.check(host, path, dataDirs(), wipe, encryption.isPresent())
+                        : PlannedDirectory.check(host, path, encryption.isPresent());
         if (disks.stream().anyMatch(other -> overlap(disk, other))) {
             throw new MirachException(
                             ErrorCode.INVALID_ARGUMENT,
@@ -87,6 +117,12 @@ public final class DiskPreparation {
                     .withRemedy("name each disk once");
         }
         disks.add(disk);
+        // A forgotten option or a lost record must not put plaintext beside encrypted disks.
+        if (encryption.isEmpty()
+                && devices(PlannedDevice.Action.FORMAT).findAny().isPresent()
+                && (hasEncryptedDevice() || !new EncryptedDisks(host).listed().isEmpty())) {
+            throw lacksRecoveryKey();
+        }
     }
 
     /**
@@ -160,7 +196,9 @@ public final class DiskPreparation {
                                         .or(planned::erased)
                                         .map(content -> ", which has " + content + ",")
                                         .orElse("")
-                                + " with ext4 for "
+                                + (planned.encrypted()
+                                        ? " with LUKS and ext4 for "
+                                        : " with ext4 for ")
                                 + planned.dataDir())
                 : Optional.empty();
     }
@@ -187,7 +225,10 @@ public final class DiskPreparation {
                                 confirmation.accept(
                                         "This formats "
                                                 + devices
-                                                + ". Formatting erases all data on a device."));
+                                                + ". Formatting erases all data on a device."
+                                                + leftovers()));
+        Optional<RecoveryKey> key =
+                encryption.isPresent() ? Optional.of(encryption.get().get()) : Optional.empty();
         try (FileChannel lock = host.openLock()) {
             lock.lock();
             for (PlannedDisk disk : disks) {
@@ -198,13 +239,20 @@ public final class DiskPreparation {
                         .filter(adopted()::contains)
                         .ifPresent(own -> progress.println(own.described() + "; keeping it"));
                 progress.flush();
-                disk.prepare(host);
+                disk.prepare(host, key);
             }
             new Sandbox(host).reload();
         } catch (IOException e) {
             throw cannot("prepare the disks", e);
         }
         return dataDirs();
+    }
+
+    private String leftovers() {
+        return devices(PlannedDevice.Action.FORMAT)
+                        .anyMatch(device -> device.encrypted() && device.erased().isPresent())
+                ? " It does not overwrite them: earlier plaintext stays readable unless you sanitize the device first."
+                : "";
     }
 
     static MirachException cannot(String what, IOException failure) {

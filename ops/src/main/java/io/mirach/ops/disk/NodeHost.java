@@ -13,6 +13,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
@@ -83,7 +84,9 @@ public class NodeHost {
                                                 ErrorCode.INVALID_CONFIG,
                                                 "the program " + program + " is not installed")
                                         .withRemedy(
-                                                "install the packages e2fsprogs, mount and util-linux"));
+                                                program.equals("cryptsetup")
+                                                        ? "install the package cryptsetup-bin, or with RPMs cryptsetup"
+                                                        : "install the packages e2fsprogs, mount and util-linux"));
     }
 
     /** The mount point that fstab has for a path without links, if it is not mounted now. */
@@ -160,7 +163,11 @@ public class NodeHost {
         return FileChannel.open(
                 file("/run/mirach-disk-preparation.lock"),
                 Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+                onlyOwner("rw-------"));
+    }
+
+    static FileAttribute<?> onlyOwner(String mode) {
+        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode));
     }
 
     static Path parent(Path file) {

@@ -2,7 +2,9 @@ package io.mirach.ops.disk;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.node.dir.DirEncryption;
 import io.mirach.server.node.dir.NodeDir;
+import io.mirach.tls.RecoveryKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -11,7 +13,7 @@ import java.util.Optional;
 
 /** A directory on a file system that the administrator mounts. Its path has no symbolic links. */
 record PlannedDirectory(Path dataDir) implements PlannedDisk {
-    static PlannedDirectory check(NodeHost host, Path given)
+    static PlannedDirectory check(NodeHost host, Path given, boolean encrypt)
             throws IOException, InterruptedException {
         Path path = resolve(given);
         // Versions of systemd differ in how they unescape these.
@@ -40,6 +42,9 @@ record PlannedDirectory(Path dataDir) implements PlannedDisk {
                             + ", so it cannot be a data directory");
         }
         requireReachable(host, NodeHost.parent(path));
+        if (encrypt && NodeDir.idAt(path).isEmpty() && !Underlay.isEncrypted(path)) {
+            throw DirEncryption.notEncrypted(path.toString());
+        }
         return new PlannedDirectory(path);
     }
 
@@ -104,7 +109,8 @@ record PlannedDirectory(Path dataDir) implements PlannedDisk {
     }
 
     @Override
-    public void prepare(NodeHost host) throws IOException, InterruptedException {
+    public void prepare(NodeHost host, Optional<RecoveryKey> key)
+            throws IOException, InterruptedException {
         NodeHost.createDirectory(dataDir);
         new Sandbox(host).allow(dataDir);
         host.giveDataToNode(dataDir);

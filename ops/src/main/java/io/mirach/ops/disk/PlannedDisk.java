@@ -1,5 +1,6 @@
 package io.mirach.ops.disk;
 
+import io.mirach.tls.RecoveryKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -11,6 +12,10 @@ sealed interface PlannedDisk permits PlannedDevice, PlannedDirectory {
     /** Whose data it holds, and will keep. */
     Optional<DiskOwner> owner();
 
-    /** Does the steps that are still missing. */
-    void prepare(NodeHost host) throws IOException, InterruptedException;
+    /**
+     * Does the steps that are still missing.
+     *
+     * @param key the cluster's, if it has one
+     */
+    void prepare(NodeHost host, Optional<RecoveryKey> key) throws IOException, InterruptedException;
 }

@@ -1,5 +1,6 @@
 package io.mirach.ops.disk;
 
+import io.mirach.server.node.dir.DirEncryption;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ public record PreparedDevices(NodeHost host) {
         return Path.of(point + RECORD);
     }
 
-    private List<Path> recorded() throws IOException {
+    List<Path> recorded() throws IOException {
         Path points = host.file(PlannedDevice.MOUNT_POINTS);
         if (!Files.isDirectory(points)) {
             return List.of();
@@ -41,7 +42,28 @@ public record PreparedDevices(NodeHost host) {
         return points;
     }
 
-    /** Where a file system belongs: by its record, or by an fstab that was restored without it. */
+    /** Empty unless Mirach has encrypted the disk of that mount point, and not erased it. */
+    Optional<LuksDisk> encryptedAt(Path point) throws IOException {
+        if (!recorded().contains(point)) {
+            return Optional.empty();
+        }
+        return NodeHost.lines(recordOf(point)).stream()
+                .filter(LuksDisk.UUID.asMatchPredicate())
+                .map(uuid -> new LuksDisk(host, uuid))
+                .filter(
+                        disk ->
+                                Stream.of(
+                                                disk.keyFile(),
+                                                disk.mapped(),
+                                                DirEncryption.noteOf(point))
+                                        .anyMatch(Files::exists))
+                .findFirst();
+    }
+
+    /**
+     * Where a file system or LUKS header belongs: by its record, or by an fstab that was restored
+     * without it.
+     */
     Optional<Path> pointOf(String uuid) throws IOException {
         for (Path point : recorded()) {
             if (NodeHost.lines(recordOf(point)).contains(uuid)) {
@@ -49,7 +71,10 @@ public record PreparedDevices(NodeHost host) {
             }
         }
         return Mount.atBoot(host).stream()
-                .filter(mount -> mount.source().equals("UUID=" + uuid))
+                .filter(
+                        mount ->
+                                List.of("UUID=" + uuid, LuksDisk.MAPPED + uuid)
+                                        .contains(mount.source()))
                 .map(Mount::point)
                 .filter(point -> host.file(PlannedDevice.MOUNT_POINTS).equals(point.getParent()))
                 .findFirst();
@@ -60,7 +85,7 @@ public record PreparedDevices(NodeHost host) {
     }
 
     /**
-     * Takes a device out of fstab, where a missing one delays each boot.
+     * Takes a device out of fstab and crypttab, where a missing one delays each boot.
      *
      * @return false if Mirach has mounted no device there
      */
@@ -73,13 +98,17 @@ public record PreparedDevices(NodeHost host) {
             host.removeLines(
                     host.file(Mount.FSTAB),
                     line -> Mount.parse(line).filter(own -> own.point().equals(point)).isPresent());
+            Optional<LuksDisk> luks = encryptedAt(point);
+            if (luks.isPresent()) {
+                luks.get().unlist();
+            }
         }
         new Sandbox(host).reload();
         return true;
     }
 
     /**
-     * Also unmounts it, so the node must be stopped. Its data and its record stay.
+     * Also unmounts and locks it, so no node may use it. Its data, its record and its key stay.
      *
      * @return false if Mirach has mounted no device there
      */
@@ -87,21 +116,40 @@ public record PreparedDevices(NodeHost host) {
         if (recorded().contains(point) && Mount.isActiveAt(point)) {
             host.run("umount", point.toString());
         }
-        return unlist(point);
+        boolean known = unlist(point);
+        Optional<LuksDisk> luks = encryptedAt(point);
+        if (luks.isPresent()) {
+            luks.get().close();
+        }
+        return known;
     }
 
     /**
-     * Releases a device, and erases its file system. That is no secure erasure.
+     * Releases a device, and erases its file system. That is a secure erasure only if it is
+     * encrypted.
      *
      * @return the device; empty if the recorded one was not mounted there, and so was not erased
      */
     public Optional<Path> erase(Path point) throws IOException, InterruptedException {
-        Optional<Path> source = Mount.activeAt(point).map(mount -> Path.of(mount.source()));
-        boolean own = source.isPresent() && isRecorded(source.get(), point);
+        Optional<LuksDisk> luks = encryptedAt(point);
+        Optional<Path> source;
+        boolean own;
+        if (luks.isPresent()) {
+            source = luks.get().openOn();
+            own = source.isPresent() && BlockDevice.at(luks.get().mapped()).holds(point);
+        } else {
+            source = Mount.activeAt(point).map(mount -> Path.of(mount.source()));
+            own = source.isPresent() && isRecorded(source.get(), point);
+        }
         if (!release(point) || !own) {
             return Optional.empty();
         }
         String device = source.orElseThrow().toString();
+        if (luks.isPresent()) {
+            luks.get().destroyKeyslots(source.orElseThrow());
+            luks.get().deleteKey();
+            Files.deleteIfExists(DirEncryption.noteOf(point));
+        }
         host.run("wipefs", "--all", device);
         Files.delete(recordOf(point));
         try {

@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,6 +31,19 @@ record ServiceConfig(NodeHost host) {
                             Path.of(stateDir.asText()), NodeHost.parent(socket.toAbsolutePath()));
         } catch (IOException unreadable) {
             return false;
+        }
+    }
+
+    /** Empty if the file cannot be read. */
+    List<Path> dataDirs() {
+        try {
+            return YAML.readTree(host.file(FILE).toFile())
+                    .path("data-dirs")
+                    .valueStream()
+                    .map(entry -> Path.of(entry.asText()))
+                    .toList();
+        } catch (IOException unreadable) {
+            return List.of();
         }
     }
 

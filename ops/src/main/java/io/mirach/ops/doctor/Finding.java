@@ -32,7 +32,8 @@ public record Finding(
         CLOCK,
         ASYNC_IO,
         SERVICE,
-        DEVICE;
+        DEVICE,
+        DISK_KEYS;
 
         Finding ok(Object subject, String detail) {
             return new Finding(this, Severity.OK, subject.toString(), detail, "");

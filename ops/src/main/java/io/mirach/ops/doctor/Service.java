@@ -100,6 +100,7 @@ sealed interface Service {
                             .check(AsyncIo.SETTINGS, runs));
             findings.addAll(OwnPorts.check(listen, runs));
             findings.addAll(DiskChecks.checkIfMounted(Doctor.HOST, config.dataDirs()));
+            findings.addAll(KeyChecks.check(Doctor.HOST, config.dataDirs()));
             // The service's user must have no access to a bare mount point.
             List<Path> mounted =
                     config.dataDirs().stream()

@@ -4,9 +4,11 @@ import io.mirach.admin.access.JoinCheckView;
 import io.mirach.admin.access.KnownNode;
 import io.mirach.model.trust.Sha256;
 import io.mirach.ops.disk.DiskOwner;
+import io.mirach.ops.disk.DiskPreparation;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Keyring;
+import io.mirach.tls.RecoveryKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -16,6 +18,11 @@ record Invited(JoinCheckView view) {
     /** Empty if the node may choose its own. */
     Optional<String> name() {
         return Optional.of(view.grant().name()).filter(name -> !name.isEmpty());
+    }
+
+    /** Present if the cluster takes only encrypted disks. */
+    Optional<DiskPreparation.KeySource> recoveryKey() {
+        return view.recoveryKey().map(RecoveryKey::parse).map(key -> () -> key);
     }
 
     /** The node that the token replaces. */

@@ -44,7 +44,7 @@ record Machine(NodeHost host, CliContext context, PrintWriter err) {
             if (!NodeHost.isRoot()) {
                 throw new MirachException(
                                 ErrorCode.FORBIDDEN,
-                                "this command configures a service, so it needs root")
+                                "this command configures the machine, so it needs root")
                         .withRemedy("run it as root");
             }
             try (FileChannel lock =

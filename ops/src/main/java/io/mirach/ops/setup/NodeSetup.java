@@ -39,6 +39,7 @@ final class NodeSetup {
     private final NodeOptions options;
     private final Service service;
     private final boolean rekey;
+    private Optional<DiskPreparation.KeySource> newClustersKey = Optional.empty();
 
     NodeSetup(Machine machine, NodeOptions options) {
         this(machine, options, /* rekey= */ false);
@@ -52,6 +53,12 @@ final class NodeSetup {
         this.machine = machine;
         this.options = options;
         this.service = new Service(machine, "node");
+    }
+
+    /** For the first node of a cluster whose disks are encrypted. */
+    NodeSetup encrypting(DiskPreparation.KeySource key) {
+        newClustersKey = Optional.of(key);
+        return this;
     }
 
     /**
@@ -107,7 +114,12 @@ final class NodeSetup {
                 inUse || generated
                         ? Optional.of(NodeConfigFile.read(file.file()))
                         : Optional.empty();
-        DiskPreparation disks = DiskPreparation.check(machine.host(), options.disks, options.wipe);
+        DiskPreparation disks =
+                DiskPreparation.check(
+                        machine.host(),
+                        options.disks,
+                        options.wipe,
+                        newClustersKey.or(() -> invited.flatMap(Invited::recoveryKey)));
         List<Path> before = earlier.map(NodeConfig::dataDirs).orElse(List.of());
         List<Path> dataDirs = dataDirs(before, disks.dataDirs(), inUse);
         Keyring keyring =
@@ -115,6 +127,13 @@ final class NodeSetup {
                         earlier.flatMap(config -> config.security().stateDir())
                                 .orElse(service.stateDir()));
         List<DiskOwner> owners = requireOwnDisks(disks, before, dataDirs, invited, keyring);
+        boolean founds = contacts.isEmpty() && !rekey && keyring.trust().isEmpty();
+        if (founds && newClustersKey.isEmpty() && disks.hasEncryptedDevice()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "this node's disks are encrypted, and those of the other nodes would not be")
+                    .withRemedy("add --encrypt, with the directory of the recovery key");
+        }
         // An interrupted run may have used the token under the name that it wrote.
         boolean resumes = !contacts.isEmpty() && invited.isEmpty() && options.name.isEmpty();
         String name = name(invited, earlier.filter(config -> inUse || resumes), owners);

@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
         name = "reset",
         description = {
             "Undo the setup of this machine, and keep its data.",
-            "Run it as root. It stops the services, deletes their generated configuration and their state directories, unmounts the disks and takes them out of /etc/fstab. The data on the disks and the backup keys stay.",
+            "Run it as root. It stops the services, deletes their generated configuration and their state directories, unmounts the disks and takes them out of /etc/fstab. The data on the disks, the disks' keys and the backup keys stay.",
             "It is refused while the cluster needs this node, or a client uses this gateway."
         },
         sortOptions = false,
@@ -37,7 +37,8 @@ final class ResetCommand implements Callable<Integer> {
 
     @Option(
             names = "--wipe",
-            description = "Also erase the node's devices. Remove the node from its cluster first.")
+            description =
+                    "Also erase the node's devices, and their keys. Remove the node from its cluster first.")
     boolean wipe;
 
     @Option(

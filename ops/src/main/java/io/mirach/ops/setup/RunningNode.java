@@ -10,6 +10,7 @@ import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.admin.access.RekeyRequest;
 import io.mirach.admin.access.RekeyView;
+import io.mirach.admin.disk.DiskEncryptionCalls;
 import io.mirach.model.NodeDuty;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -63,9 +64,16 @@ record RunningNode(Service service, NodeConfig config) {
             if (e.code() != ErrorCode.ALREADY_INITIALISED) {
                 throw e;
             }
-            return ready(
-                    new FoundingView(
-                            admin().node().clusterId().orElseThrow(() -> e), 0, List.of()));
+            FoundingView view =
+                    ready(
+                            new FoundingView(
+                                    admin().node().clusterId().orElseThrow(() -> e), 0, List.of()));
+            if (request.recoveryKey().isPresent()
+                    && !request.recoveryKey()
+                            .equals(DiskEncryptionCalls.show(admin()).publicKey())) {
+                throw SetupCommand.notTheClustersKey();
+            }
+            return view;
         }
     }
 

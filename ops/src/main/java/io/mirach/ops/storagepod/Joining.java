@@ -90,7 +90,9 @@ record Joining(
         shared.put(FOUNDING, FOUNDER);
         FoundingView view =
                 new AccessClient(admin)
-                        .found(new FoundRequest(1 + COFOUNDERS.size(), placementGroups));
+                        .found(
+                                new FoundRequest(
+                                        1 + COFOUNDERS.size(), placementGroups, Optional.empty()));
         for (int i = 0; i < Math.min(waiting.size(), view.codes().size()); i++) {
             shared.put(JOIN + waiting.get(i), view.codes().get(i));
         }

@@ -57,7 +57,8 @@ class NodePlanTest {
                                                 "",
                                                 List.of(FIRST, SECOND),
                                                 List.of(needed),
-                                                false)))));
+                                                false)),
+                                Optional.empty())));
     }
 
     private static Optional<Invited> token(UUID... needed) {
@@ -107,7 +108,11 @@ class NodePlanTest {
         var stale = new KnownNode("n2", Optional.empty(), "", "", List.of(SECOND), List.of(), true);
         var view =
                 new JoinCheckView(
-                        Grant.ofNode("n2"), List.of(), Optional.of(CLUSTER), Optional.of(stale));
+                        Grant.ofNode("n2"),
+                        List.of(),
+                        Optional.of(CLUSTER),
+                        Optional.of(stale),
+                        Optional.empty());
         assertThatThrownBy(() -> setup.plan(CONTACTS, Optional.of(new Invited(view))))
                 .isInstanceOfSatisfying(
                         MirachException.class,
@@ -118,7 +123,11 @@ class NodePlanTest {
     void aClusterThatCannotJudgeADiskAdoptsNone() {
         var older =
                 new JoinCheckView(
-                        Grant.ofNode("n2"), List.of(), Optional.empty(), Optional.empty());
+                        Grant.ofNode("n2"),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
         assertThatThrownBy(() -> setup.plan(CONTACTS, Optional.of(new Invited(older))))
                 .hasMessageContaining("before 0.6.0");
     }

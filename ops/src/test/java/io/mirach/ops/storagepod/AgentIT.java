@@ -124,7 +124,10 @@ class AgentIT {
         AdminClient founder = AdminClient.ofSocket(sockets.get(0));
         await().atMost(Duration.ofMinutes(2)).until(() -> founder.node().initialised());
 
-        assertThatThrownBy(() -> new AccessClient(founder).found(new FoundRequest(3, 1)))
+        assertThatThrownBy(
+                        () ->
+                                new AccessClient(founder)
+                                        .found(new FoundRequest(3, 1, Optional.empty())))
                 .hasMessageContaining("belongs to cluster");
         lastJoin.join();
     }

@@ -70,6 +70,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a cluster can have alert targets. */
     public static final int ALERTS = 6;
 
+    /** From this level on a cluster can have a recovery key, and then takes only LUKS disks. */
+    public static final int ENCRYPTED_DISKS = 6;
+
     /** From this level on a cluster can have pools, and gain placement groups. */
     public static final int POOLS = 4;
 

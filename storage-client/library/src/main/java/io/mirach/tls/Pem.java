@@ -124,8 +124,12 @@ public final class Pem {
 
     /** One of P-256, as {@link #newKey} makes them. */
     public static PrivateKey privateKey(String text) {
+        return privateKey(text, "EC");
+    }
+
+    public static PrivateKey privateKey(String text, String algorithm) {
         try {
-            return KeyFactory.getInstance("EC")
+            return KeyFactory.getInstance(algorithm)
                     .generatePrivate(new PKCS8EncodedKeySpec(one("PRIVATE KEY", text)));
         } catch (GeneralSecurityException e) {
             throw new IllegalArgumentException("the private key is damaged", e);

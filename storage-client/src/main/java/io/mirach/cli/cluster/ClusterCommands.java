@@ -24,6 +24,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -86,7 +87,7 @@ public final class ClusterCommands {
 
         private FoundRequest founding() {
             try {
-                return new FoundRequest(nodes, placementGroups);
+                return new FoundRequest(nodes, placementGroups, Optional.empty());
             } catch (IllegalArgumentException e) {
                 throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
             }

@@ -31,13 +31,14 @@ import picocli.CommandLine.Parameters;
 /** {@code mirach disk}. */
 @Command(
         name = "disk",
-        description = "Add, list, drain and remove the disks of storage nodes.",
+        description = "Add, list, drain, remove and unlock the disks of storage nodes.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             DiskCommands.Ls.class,
             DiskCommands.Add.class,
             DiskCommands.Drain.class,
-            DiskCommands.Remove.class
+            DiskCommands.Remove.class,
+            DiskEncryptionCommand.class
         })
 public final class DiskCommands {
     @Command(
@@ -108,7 +109,7 @@ public final class DiskCommands {
             name = "add",
             description = {
                 "Add a block device or an empty directory to a running node.",
-                "For a device, run this as root on that node. The device must be blank and unused; it is formatted and mounted after a confirmation.",
+                "For a device, run this as root on that node. The device must be blank and unused; it is formatted and mounted after a confirmation. If the cluster has a recovery key, it is also encrypted.",
                 "The disk gets its device class from the node's configuration file. Replicas are rebalanced onto it automatically."
             },
             footer = {

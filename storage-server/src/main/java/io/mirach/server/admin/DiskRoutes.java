@@ -6,6 +6,9 @@ import io.mirach.admin.AddDiskRequest;
 import io.mirach.admin.DiskDutyRequest;
 import io.mirach.admin.DiskView;
 import io.mirach.admin.Routes;
+import io.mirach.admin.disk.DiskEncryptionCalls;
+import io.mirach.admin.disk.DiskEncryptionView;
+import io.mirach.admin.disk.RecoveryKeyRequest;
 import io.mirach.model.DataDir;
 import io.mirach.model.trust.Permission;
 import io.mirach.server.admin.http.Paging;
@@ -53,6 +56,7 @@ final class DiskRoutes {
                         (admin, request) ->
                                 admin.diskAdmin()
                                         .remove(nodeName(request), request.pathParam("id")));
+        encryption(routes);
         routes.betweenNodes()
                 .post(Routes.NODE_PREPARE_DISK, Permission.REPLICATE)
                 .named("prepareDisk", "Have this node prepare a folder as a data dir")
@@ -61,6 +65,24 @@ final class DiskRoutes {
                 .answersHere(
                         DataDir.class,
                         (node, request, body) -> node.control().prepareDir(body.path()));
+    }
+
+    private static void encryption(ApiRoutes routes) {
+        routes.get(DiskEncryptionCalls.PATH, Permission.OBSERVE)
+                .named("getDiskEncryption", "Show the recovery key, and which disks are encrypted")
+                .answers(
+                        DiskEncryptionView.class,
+                        (admin, request) -> admin.diskAdmin().encryption());
+        routes.post(DiskEncryptionCalls.PATH, Permission.GRANT)
+                .named("setRecoveryKey", "Set the recovery key, and require LUKS under new disks")
+                .details("It changes no disk, and may be repeated. Needs a cluster at level 6.")
+                .body(RecoveryKeyRequest.class)
+                .does((admin, request, body) -> admin.diskAdmin().setRecoveryKey(body));
+        routes.betweenNodes()
+                .post(DiskEncryptionCalls.NODE_CHECK, Permission.REPLICATE)
+                .named("checkEncryption", "Fail unless LUKS lies under a new folder of this node")
+                .body(AddDiskRequest.class)
+                .doesHere((node, request, body) -> node.control().requireEncrypted(body.path()));
     }
 
     private static List<DiskView> sorted(List<DiskView> disks) {

@@ -22,4 +22,7 @@ public interface NodeControl {
      * Fails if {@link #prepareDir} would refuse the folder for its place or content. Only reads.
      */
     void checkDir(String path);
+
+    /** Fails unless LUKS lies under the folder, or it is one of this node's disks already. */
+    void requireEncrypted(String path);
 }

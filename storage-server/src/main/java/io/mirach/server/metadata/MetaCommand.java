@@ -145,6 +145,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = RecoveryCommand.RecoveryChecked.class, name = "recovery-checked"),
     @JsonSubTypes.Type(value = TrustCommand.Secure.class, name = "secure"),
     @JsonSubTypes.Type(value = TrustCommand.SetClosed.class, name = "set-closed"),
+    @JsonSubTypes.Type(value = TrustCommand.SetRecoveryKey.class, name = "set-recovery-key"),
     @JsonSubTypes.Type(value = TrustCommand.Invite.class, name = "invite"),
     @JsonSubTypes.Type(value = TrustCommand.Redeem.class, name = "redeem"),
     @JsonSubTypes.Type(value = TrustCommand.AddToken.class, name = "add-token"),

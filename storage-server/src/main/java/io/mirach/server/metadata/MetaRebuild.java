@@ -283,7 +283,8 @@ public record MetaRebuild(
                         Map.of(),
                         certificates,
                         known.revoked(),
-                        known.sso())
+                        known.sso(),
+                        known.recoveryKey())
                 .withSso(Optional.empty())
                 .withRevokedKeysOf(known.trust());
     }

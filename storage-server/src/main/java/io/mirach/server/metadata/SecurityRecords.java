@@ -19,6 +19,7 @@ import org.pcollections.TreePMap;
  * trust  authority  invitation/DIGEST  certificate/DIGEST  audit/NUMBER  audit-delivered
  * revoked/DIGEST  from level 4 on
  * sso             from level 6 on
+ * recovery-key  from level 6 on
  * </pre>
  *
  * An instance gathers them as they are read. Confined to one thread.
@@ -30,6 +31,7 @@ final class SecurityRecords {
     private static final String CERTIFICATE = "certificate";
     private static final String REVOKED = "revoked";
     private static final String SSO = "sso";
+    private static final String RECOVERY_KEY = "recovery-key";
     private static final String AUDIT = "audit";
     private static final String DELIVERED = "audit-delivered";
 
@@ -39,6 +41,7 @@ final class SecurityRecords {
     private final Map<String, Security.Issued> certificates = new HashMap<>();
     private final Map<String, String> revoked = new HashMap<>();
     private Optional<Sso> sso = Optional.empty();
+    private Optional<String> recoveryKey = Optional.empty();
     private TreePMap<Long, AuditRecord> audit = TreePMap.empty();
     private long delivered;
 
@@ -63,6 +66,9 @@ final class SecurityRecords {
                 now.sso()
                         .ifPresentOrElse(
                                 next -> changes.put(SSO, next), () -> changes.deletes().add(SSO));
+            }
+            if (!before.flatMap(Security::recoveryKey).equals(now.recoveryKey())) {
+                changes.put(RECOVERY_KEY, now.recoveryKey().orElseThrow());
             }
         }
         AuditLog old = from.audit();
@@ -89,6 +95,7 @@ final class SecurityRecords {
                     certificates.put(key[1], MetaRecords.read(value, Security.Issued.class));
             case REVOKED -> revoked.put(key[1], MetaRecords.read(value, String.class));
             case SSO -> sso = Optional.of(MetaRecords.read(value, Sso.class));
+            case RECOVERY_KEY -> recoveryKey = Optional.of(MetaRecords.read(value, String.class));
             case AUDIT ->
                     audit =
                             audit.plus(
@@ -111,7 +118,8 @@ final class SecurityRecords {
                                 invitations,
                                 certificates,
                                 revoked,
-                                sso));
+                                sso,
+                                recoveryKey));
     }
 
     AuditLog audit() {

@@ -11,6 +11,7 @@ import io.mirach.server.metadata.trust.Authority;
 import io.mirach.server.metadata.trust.Invitation;
 import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.metadata.trust.Sso;
+import io.mirach.tls.RecoveryKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -52,6 +53,13 @@ public sealed interface TrustCommand extends MetaCommand {
     /** The cluster gets its CA, and trusts its nodes' keys. */
     record Secure(Security first) implements TrustCommand {
         @Override
+        public int level() {
+            return first.recoveryKey().isPresent()
+                    ? ClusterLevel.ENCRYPTED_DISKS
+                    : ClusterLevel.TRUST;
+        }
+
+        @Override
         public Security change(Security before) {
             if (!before.authority().equals(first.authority())) {
                 throw new MirachException(ErrorCode.CONFLICT, "the cluster is secured already");
@@ -76,6 +84,24 @@ public sealed interface TrustCommand extends MetaCommand {
         @Override
         public Security change(Security before) {
             return before.withClosed(closed);
+        }
+    }
+
+    /** From now on new disks must be encrypted, and this key is to open them. */
+    record SetRecoveryKey(String publicKey) implements TrustCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.ENCRYPTED_DISKS;
+        }
+
+        @Override
+        public Security change(Security before) {
+            return before.withRecoveryKey(RecoveryKey.parse(publicKey).pem());
+        }
+
+        @Override
+        public String described() {
+            return "recovery key " + RecoveryKey.parse(publicKey).id();
         }
     }
 

@@ -13,6 +13,7 @@ import io.mirach.server.admin.NodeControl;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.dir.DirEncryption;
 import io.mirach.server.node.dir.NewDirs;
 import io.mirach.server.node.dir.NodeIdentity;
 import io.mirach.server.node.forming.ClusterInit;
@@ -20,6 +21,7 @@ import io.mirach.server.node.forming.NodeFormation;
 import io.mirach.server.node.forming.NodeSecurity;
 import io.mirach.server.telemetry.NodeMetrics;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -153,6 +155,11 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
     @Override
     public void checkDir(String path) {
         newDirs().check(path);
+    }
+
+    @Override
+    public void requireEncrypted(String path) {
+        DirEncryption.require(identity, Path.of(path));
     }
 
     private NewDirs newDirs() {

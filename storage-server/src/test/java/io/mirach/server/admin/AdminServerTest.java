@@ -66,6 +66,9 @@ class AdminServerTest {
         public void checkDir(String path) {}
 
         @Override
+        public void requireEncrypted(String path) {}
+
+        @Override
         public DataDir prepareDir(String path) {
             throw new UnsupportedOperationException();
         }

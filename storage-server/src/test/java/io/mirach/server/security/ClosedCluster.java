@@ -84,7 +84,7 @@ final class ClosedCluster implements AutoCloseable {
                                                                 syslog,
                                                                 transit))));
         nodes.startAll();
-        List<String> codes = atSocket(0).found(new FoundRequest(3, 3)).codes();
+        List<String> codes = atSocket(0).found(new FoundRequest(3, 3, Optional.empty())).codes();
         assertThat(atSocket(1).joinNode(new NodeJoinRequest(codes.get(0))).missingNodes())
                 .isEqualTo(1);
         assertThat(atSocket(2).joinNode(new NodeJoinRequest(codes.get(1))).missingNodes()).isZero();

@@ -75,6 +75,7 @@ class DryRunIT {
             Set.of(
                     "dryRun",
                     "initNode",
+                    "checkEncryption",
                     "initCluster",
                     "foundCluster",
                     "rekeyCluster",

@@ -13,6 +13,7 @@ import io.mirach.admin.access.ClientView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.disk.DiskEncryptionCalls;
 import io.mirach.admin.key.MasterKeyCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
@@ -162,6 +163,7 @@ final class PermissionTable {
                         PoolClient.class,
                         MoveClient.class,
                         MasterKeyCalls.class,
+                        DiskEncryptionCalls.class,
                         AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));

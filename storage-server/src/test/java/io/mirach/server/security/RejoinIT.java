@@ -102,11 +102,12 @@ class RejoinIT {
 
     private void formWithCorrectedAddresses() throws IOException {
         nodes.startAll();
-        cluster.atSocket(0).found(new FoundRequest(4, 4));
+        cluster.atSocket(0).found(new FoundRequest(4, 4, Optional.empty()));
         nodes.stop(0);
         nodes.renumber(0);
         nodes.start(0);
-        List<String> tokens = cluster.atSocket(0).found(new FoundRequest(4, 4)).codes();
+        List<String> tokens =
+                cluster.atSocket(0).found(new FoundRequest(4, 4, Optional.empty())).codes();
 
         nodes.stop(1);
         JoinCode token = JoinCode.parse("node", tokens.get(0));

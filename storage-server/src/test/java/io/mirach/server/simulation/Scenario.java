@@ -146,6 +146,7 @@ final class Scenario {
     private Map<String, Runnable> admitTenants(SimulatedProcess process) {
         cluster.secure();
         awaitRest(() -> true);
+        cluster.setRecoveryKey();
         List<Tenant> tenants = List.of(new Tenant(cluster, "red"), new Tenant(cluster, "blue"));
         driver = Optional.of(new Driver(cluster));
         awaitRest(() -> true);

@@ -28,6 +28,7 @@ import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.node.SimulatedKeys;
 import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.node.forming.SimulatedInit;
+import io.mirach.server.security.RecoveryKeys;
 import io.mirach.server.simulation.world.FakeRaft;
 import io.mirach.server.simulation.world.Network;
 import io.mirach.server.simulation.world.World;
@@ -233,6 +234,11 @@ final class SimulatedCluster implements FakeRaft.Observer {
                                 isEncrypted,
                                 SimulatedKeys.AUTHORITY,
                                 Map.of())));
+    }
+
+    /** Only a public half: making a key would take seconds. */
+    void setRecoveryKey() {
+        log(new TrustCommand.SetRecoveryKey(RecoveryKeys.publicHalf(++names).pem()));
     }
 
     void createProject(String name, Project.QuotaChange quota) {

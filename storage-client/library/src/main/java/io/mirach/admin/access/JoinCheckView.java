@@ -12,9 +12,14 @@ import java.util.UUID;
  * @param endpoints the HTTP addresses of the nodes
  * @param clusterId empty from releases below level 6
  * @param node for a node's token, once the cluster has formed; empty from releases below level 6
+ * @param recoveryKey the public half of the cluster's, in PEM, if new disks must be encrypted
  */
 public record JoinCheckView(
-        Grant grant, List<String> endpoints, Optional<UUID> clusterId, Optional<KnownNode> node) {
+        Grant grant,
+        List<String> endpoints,
+        Optional<UUID> clusterId,
+        Optional<KnownNode> node,
+        Optional<String> recoveryKey) {
     public JoinCheckView {
         endpoints = List.copyOf(endpoints);
     }

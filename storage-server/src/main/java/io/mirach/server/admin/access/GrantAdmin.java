@@ -197,7 +197,8 @@ public final class GrantAdmin {
                 Optional.of(leader.security().trust().clusterId()),
                 grant.role() == Role.NODE && !grant.name().isEmpty()
                         ? Optional.of(known(grant.name()))
-                        : Optional.empty());
+                        : Optional.empty(),
+                leader.security().recoveryKey());
     }
 
     private KnownNode known(String name) throws InterruptedException {

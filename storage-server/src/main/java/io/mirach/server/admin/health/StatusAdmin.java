@@ -224,6 +224,8 @@ public final class StatusAdmin {
         ClusterSight sight = outlook.sight(image);
         Prospect prospect = PlacementDriver.prospect(image, sight);
         SecurityView access = security.view();
+        DiskEncryptionReport encryption =
+                DiskEncryptionReport.of(leader.state(), image, observations::of);
         StatusView whole =
                 status.with(new LevellingReport(image, sight, observations).of(prospect))
                         .withReasons(
@@ -237,6 +239,7 @@ public final class StatusAdmin {
                                         .of(
                                                 new DiskReports(image, observations, () -> prospect)
                                                         .all()))
+                        .withReasons(encryption.reasons())
                         .withReasons(ClockHealth.of(clock.time(), clock.differing()))
                         .withReasons(new RecoveredCluster(leader, observations).reasons())
                         .withReasons(new AlertReports(leader.state()).reasons())
@@ -245,7 +248,7 @@ public final class StatusAdmin {
                                         .reasons())
                         .withReasons(new MoveReport(leader.state(), outlook.moveNotes()).reasons())
                         .with(upgrade.view())
-                        .with(access);
+                        .with(encryption.completing(access));
         return backupsIfKnown()
                 .map(known -> whole.withReasons(known.reasons()).with(known.counts()))
                 .orElse(whole);

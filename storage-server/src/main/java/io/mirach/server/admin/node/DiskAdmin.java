@@ -6,18 +6,24 @@ import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.DiskClient;
 import io.mirach.admin.DiskDutyRequest;
 import io.mirach.admin.DiskView;
+import io.mirach.admin.disk.DiskEncryptionCalls;
+import io.mirach.admin.disk.DiskEncryptionView;
+import io.mirach.admin.disk.RecoveryKeyRequest;
+import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.admin.health.DiskEncryptionReport;
 import io.mirach.server.admin.leader.DiskReports;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.DiskCommand;
+import io.mirach.server.metadata.TrustCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -70,6 +76,9 @@ public final class DiskAdmin {
             throw new MirachException(
                     ErrorCode.UNREACHABLE, "another node answers at " + node.httpAddress());
         }
+        if (nodes.requiresEncryption()) {
+            DiskEncryptionCalls.requireEncrypted(client, request.path());
+        }
         if (leader.isDryRun()) {
             client.calls().dryRun(List.of(ClusterCalls.prepareDisk(request)));
         }
@@ -110,6 +119,17 @@ public final class DiskAdmin {
         reports().of(node(name), dir).requireEmpty();
         nodes.requireNoneReplaced(leader.readyImage(), name, Set.of(dir));
         leader.change(new DiskCommand.RemoveDisk(name, dir));
+    }
+
+    public DiskEncryptionView encryption() throws InterruptedException {
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
+        return DiskEncryptionReport.of(leader.state(), image, seen::of).view();
+    }
+
+    public void setRecoveryKey(RecoveryKeyRequest request) {
+        leader.requireLevel(ClusterLevel.ENCRYPTED_DISKS, "encrypting disks");
+        leader.change(new TrustCommand.SetRecoveryKey(request.publicKey()));
     }
 
     private DiskReports reports() throws InterruptedException {

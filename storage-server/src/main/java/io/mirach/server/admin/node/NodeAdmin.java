@@ -12,6 +12,7 @@ import io.mirach.admin.NodeView;
 import io.mirach.admin.access.EnterRequest;
 import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.KnownNode;
+import io.mirach.admin.disk.DiskEncryptionCalls;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.GroupRecovery;
@@ -29,6 +30,7 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.map.NodeAddresses;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.placement.Survival;
 import java.time.Clock;
 import java.util.List;
@@ -71,6 +73,9 @@ public final class NodeAdmin {
         boolean joins = known != null && known.duty().state() == NodeDuty.State.JOINING;
         requireAddable(request, image, view, known);
         requireRelease(view);
+        if (requiresEncryption()) {
+            DiskEncryptionCalls.requireEncrypted(client, view);
+        }
         // One that has kept a data dir serves with it, and is the very node that is alive.
         boolean itself =
                 known != null
@@ -110,6 +115,10 @@ public final class NodeAdmin {
                                         .filter(n -> n.duty().state() == NodeDuty.State.JOINING)
                                         .isEmpty());
         return leader.reports(joined).node(require(joined, view.name()));
+    }
+
+    boolean requiresEncryption() {
+        return leader.state().security().flatMap(Security::recoveryKey).isPresent();
     }
 
     private NodeView look(AdminClient node) {

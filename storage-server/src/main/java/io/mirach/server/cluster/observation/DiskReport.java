@@ -1,5 +1,6 @@
 package io.mirach.server.cluster.observation;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Pool;
 import java.util.Objects;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import java.util.UUID;
  * @param device what is mounted there, or was
  * @param fileSystem equal for those dirs of a node that share their space
  * @param reason why it does not serve
+ * @param luks empty if it is not encrypted or cannot be seen, and from releases below level 6
  */
 public record DiskReport(
         Optional<UUID> dataDir,
@@ -22,7 +24,13 @@ public record DiskReport(
         String fileSystem,
         State state,
         String reason,
-        String deviceClass) {
+        String deviceClass,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Luks> luks) {
+    /**
+     * @param recoveryKey the id of the one that opens it; empty unless Mirach has encrypted it
+     */
+    public record Luks(Optional<String> recoveryKey) {}
+
     public enum State {
         SERVING,
         OPENING,

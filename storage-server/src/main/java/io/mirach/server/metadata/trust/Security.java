@@ -28,6 +28,7 @@ import java.util.stream.Stream;
  * @param certificates the newest of each machine, by the digest of its key
  * @param revoked whose each key was that has left the trust, by its digest; from level 4 on
  * @param sso from level 6 on
+ * @param recoveryKey the public half of the key that opens the disks, in PEM; from level 6 on
  */
 public record Security(
         Trust trust,
@@ -36,7 +37,8 @@ public record Security(
         Map<String, Issued> certificates,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
                 Map<String, String> revoked,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Sso> sso) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Sso> sso,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> recoveryKey) {
     /** The name that {@link #revoke} has for one key, token or code. */
     public static final String BY_ID = "id";
 
@@ -70,6 +72,7 @@ public record Security(
                 Map.of(),
                 Map.of(),
                 Map.of(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -80,12 +83,19 @@ public record Security(
                 invitations,
                 kept(certificates, (digest, issued) -> next.grants().containsKey(digest)),
                 revoked,
-                sso);
+                sso,
+                recoveryKey);
     }
 
     private Security keeping(BiPredicate<String, Invitation> chosen) {
         return new Security(
-                trust, authority, kept(invitations, chosen), certificates, revoked, sso);
+                trust,
+                authority,
+                kept(invitations, chosen),
+                certificates,
+                revoked,
+                sso,
+                recoveryKey);
     }
 
     private Security with(String secretDigest, Invitation invitation) {
@@ -95,7 +105,8 @@ public record Security(
                 ClusterImage.shared(invitations).plus(secretDigest, invitation),
                 certificates,
                 revoked,
-                sso);
+                sso,
+                recoveryKey);
     }
 
     private static <V> Map<String, V> kept(Map<String, V> all, BiPredicate<String, V> chosen) {
@@ -125,7 +136,13 @@ public record Security(
                         invitations,
                         certificates,
                         revoked,
-                        sso);
+                        sso,
+                        recoveryKey);
+    }
+
+    public Security withRecoveryKey(String pem) {
+        return new Security(
+                trust, authority, invitations, certificates, revoked, sso, Optional.of(pem));
     }
 
     public Security certified(String digest, Issued issued) {
@@ -137,7 +154,8 @@ public record Security(
                         invitations,
                         ClusterImage.shared(certificates).plus(digest, issued),
                         revoked,
-                        sso);
+                        sso,
+                        recoveryKey);
     }
 
     /** Remembers the keys that an earlier trust had and this one lacks. */
@@ -150,7 +168,7 @@ public record Security(
                                 all.put(digest, grant.role().kind() + " " + grant.name());
                             }
                         });
-        return new Security(trust, authority, invitations, certificates, all, sso);
+        return new Security(trust, authority, invitations, certificates, all, sso, recoveryKey);
     }
 
     /** Without the codes that are not used yet. */
@@ -168,7 +186,8 @@ public record Security(
                 ClusterImage.shared(invitations).plusAll(open),
                 certificates,
                 revoked,
-                sso);
+                sso,
+                recoveryKey);
     }
 
     public Security invite(String secretDigest, Invitation invitation) {
@@ -318,7 +337,8 @@ public record Security(
                 invitations,
                 certificates,
                 revoked,
-                next);
+                next,
+                recoveryKey);
     }
 
     /**

@@ -272,7 +272,8 @@ public final class DirKeeper implements AutoCloseable {
                                 disk.sight().fileSystem(),
                                 State.UNUSED,
                                 reason,
-                                disks.classOf(disk.path().toString())));
+                                disks.classOf(disk.path().toString()),
+                                disk.sight().luks()));
             }
         }
         return reports;
@@ -307,7 +308,8 @@ public final class DirKeeper implements AutoCloseable {
                 holder.map(disk -> disk.sight().fileSystem()).orElse(""),
                 state,
                 reason,
-                disks.classOf(path));
+                disks.classOf(path),
+                holder.flatMap(disk -> disk.sight().luks()));
     }
 
     /** Whether a thread may still be at work in a store. */

@@ -2,6 +2,7 @@ package io.mirach.server.node.dir;
 
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.store.space.FileStores;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -47,8 +48,9 @@ final class Disk {
             String fileSystem,
             long capacityBytes,
             long availableBytes,
-            long ballastBytes) {
-        static final Sight NOTHING = new Sight(Optional.empty(), "", "", 0, 0, 0);
+            long ballastBytes,
+            Optional<DiskReport.Luks> luks) {
+        static final Sight NOTHING = new Sight(Optional.empty(), "", "", 0, 0, 0, Optional.empty());
     }
 
     private final Path path;
@@ -154,7 +156,8 @@ final class Disk {
                             fileSystem,
                             store.getTotalSpace(),
                             store.getUsableSpace(),
-                            new Ballast(path).bytes());
+                            new Ballast(path).bytes(),
+                            DirEncryption.of(path));
         } catch (IOException e) {
             LOG.debug("nothing is seen at {}", path, e);
             sight = Sight.NOTHING;

@@ -107,6 +107,20 @@ final class Founding {
 
     /** Repeated, it makes new codes for the nodes that are missing, and the old ones end. */
     synchronized FoundingView begin(FoundRequest request) {
+        // A repeated request need not name the key. Nodes that have joined could not follow a
+        // change.
+        if (request.recoveryKey().isPresent()
+                && plan.filter(
+                                begun ->
+                                        !begun.security()
+                                                .recoveryKey()
+                                                .equals(request.recoveryKey()))
+                        .isPresent()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "this cluster was begun with another recovery key, or without one")
+                    .withRemedy("to start over, run 'mirach reset --wipe' on each of its nodes");
+        }
         KeyPair key = own.keyring().makeKey();
         String digest = Sha256.ofKey(key.getPublic());
         Plan before = plan.orElseGet(() -> first(request, key, digest));
@@ -139,7 +153,8 @@ final class Founding {
         String certificate =
                 Certificates.issue(
                         authority, clusterId, grant, key.getPublic(), own.hosts(), clock.instant());
-        Security security = Security.of(clusterId, true, authority, Map.of(digest, grant));
+        Security plain = Security.of(clusterId, true, authority, Map.of(digest, grant));
+        Security security = request.recoveryKey().map(plain::withRecoveryKey).orElse(plain);
         own.keyring().join(security.trust(), certificate);
         return new Plan(
                 request,
@@ -154,7 +169,8 @@ final class Founding {
                                 now.security().promised(request.secret(), clock.millis()),
                                 List.copyOf(now.entered().values()),
                                 Optional.of(now.security().trust().clusterId()),
-                                Optional.empty()));
+                                Optional.empty(),
+                                now.security().recoveryKey()));
     }
 
     Optional<JoinView> redeem(JoinRequest request) {

@@ -18,6 +18,7 @@ import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.admin.access.RekeyRequest;
 import io.mirach.admin.access.RekeyView;
 import io.mirach.admin.access.ResumeRequest;
+import io.mirach.admin.disk.DiskEncryptionCalls;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
@@ -26,10 +27,12 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.ClusterFormation;
 import io.mirach.server.admin.node.ConnectBack;
 import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.dir.DirEncryption;
 import io.mirach.server.node.dir.NodeIdentity;
 import io.mirach.tls.JoinCode;
 import io.mirach.tls.Keyring;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.PublicKey;
 import java.time.Clock;
 import java.util.List;
@@ -88,6 +91,9 @@ public final class NodeFormation implements ClusterFormation {
                 throw new MirachException(
                         ErrorCode.ALREADY_INITIALISED,
                         "this node belongs to cluster " + identity.clusterId().get());
+            }
+            if (request.recoveryKey().isPresent()) {
+                config.dataDirs().forEach(dir -> DirEncryption.require(identity, dir));
             }
             return founding.begin(request);
         }
@@ -154,6 +160,11 @@ public final class NodeFormation implements ClusterFormation {
             // This node may have used the token before, or the cluster is too old for the check.
             return Optional.empty();
         }
+        if (invited.recoveryKey().isPresent()) {
+            identity.view().dataDirs().stream()
+                    .filter(dir -> dir.id().isEmpty())
+                    .forEach(dir -> DirEncryption.require(identity, Path.of(dir.path())));
+        }
         // Redeeming refuses the disks of another cluster.
         if (identity.clusterId().isEmpty() || identity.clusterId().equals(invited.clusterId())) {
             NodeView own = identity.view();
@@ -179,11 +190,14 @@ public final class NodeFormation implements ClusterFormation {
     @Override
     public Optional<FoundingView> enter(String node, EnterRequest request) {
         if (founding.isUnderWay()) {
-            ConnectBack.to(
-                    node,
+            AdminClient client =
                     new AdminClient(
                             List.of(HttpEndpoint.parse(request.httpAddress())),
-                            security.credentials()));
+                            security.credentials());
+            NodeView view = ConnectBack.to(node, client);
+            if (founding.plan().flatMap(plan -> plan.security().recoveryKey()).isPresent()) {
+                DiskEncryptionCalls.requireEncrypted(client, view);
+            }
         }
         return founding.enter(node, request).or(() -> rekeying.enter(node, request));
     }

@@ -257,7 +257,8 @@ final class Rekeying {
                                     grant,
                                     List.of(config.httpAddress().toString()),
                                     identity.clusterId(),
-                                    Optional.ofNullable(plan.awaited().get(grant.name())));
+                                    Optional.ofNullable(plan.awaited().get(grant.name())),
+                                    Optional.empty());
                         });
     }
 

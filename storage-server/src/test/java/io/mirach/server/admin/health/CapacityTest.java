@@ -152,7 +152,8 @@ class CapacityTest extends HeardCluster {
                             fileSystem,
                             DiskReport.State.SERVING,
                             "",
-                            Pool.DEFAULT_CLASS));
+                            Pool.DEFAULT_CLASS,
+                            Optional.empty()));
         }
         List<NodeHeartbeat.ReplicaReport> replicas =
                 GROUPS.stream()

@@ -141,7 +141,8 @@ class SingleDisksTest {
                             fileSystem,
                             now,
                             now == State.FAILED ? "EIO" : "",
-                            Pool.DEFAULT_CLASS));
+                            Pool.DEFAULT_CLASS,
+                            Optional.empty()));
             if (now == State.SERVING) {
                 long bytes = used.getOrDefault(dir.id(), 0L);
                 usage.add(

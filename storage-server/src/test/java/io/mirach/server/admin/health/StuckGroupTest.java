@@ -268,7 +268,8 @@ class StuckGroupTest {
                             "a",
                             DiskReport.State.FAILED,
                             "EIO",
-                            Pool.DEFAULT_CLASS);
+                            Pool.DEFAULT_CLASS,
+                            Optional.empty());
             observations.heard(
                     TestRecords.heartbeat(MetaFixtures.node(i), List.of(), List.of(), List.of())
                             .withDisks(List.of(failed)));

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.Routes;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.disk.DiskEncryptionCalls;
 import io.mirach.admin.key.MasterKeyCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
@@ -20,6 +21,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.server.admin.ApiDescription;
 import io.mirach.server.admin.http.Route;
+import io.mirach.server.security.RecoveryKeys;
 import io.mirach.tls.Pem;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -44,7 +46,8 @@ class OpenApiTest {
 
     private static final String KEY = "file-" + "0".repeat(32);
     private static final String HOOK = "{\"name\":\"a\",\"webhookUrl\":\"https://a.test\"}";
-    // Records that need one of their optional fields, with a body for each choice.
+    // Records that need one of their optional fields or a special value, with a body for each
+    // choice.
     private static final Map<String, List<String>> CHOICES =
             Map.of(
                     "Audience",
@@ -64,6 +67,11 @@ class OpenApiTest {
                     "MailSettings",
                     List.of(
                             "{\"host\":\"a\",\"port\":25,\"tls\":\"STARTTLS\",\"from\":\"a@b\",\"to\":[\"a@b\"]}"),
+                    "RecoveryKeyRequest",
+                    List.of(
+                            Schemas.object()
+                                    .put("publicKey", RecoveryKeys.publicHalf(1).pem())
+                                    .toString()),
                     "SessionRequest",
                     List.of("{\"token\":\"a\"}", "{\"code\":\"a\"}"));
 
@@ -78,6 +86,7 @@ class OpenApiTest {
                         PoolClient.class,
                         MoveClient.class,
                         MasterKeyCalls.class,
+                        DiskEncryptionCalls.class,
                         AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));

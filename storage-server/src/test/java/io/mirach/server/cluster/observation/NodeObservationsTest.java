@@ -115,7 +115,15 @@ class NodeObservationsTest {
     void aDryRunsMapDoesNotMakeTheLeaderForgetAMissingDisk() {
         UUID dir = MetaFixtures.dir(2);
         var disk =
-                new DiskReport(Optional.of(dir), "/d", "", "", DiskReport.State.MISSING, "", "ssd");
+                new DiskReport(
+                        Optional.of(dir),
+                        "/d",
+                        "",
+                        "",
+                        DiskReport.State.MISSING,
+                        "",
+                        "ssd",
+                        Optional.empty());
         NodeHeartbeat beat =
                 TestRecords.heartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of())
                         .withDisks(List.of(disk));

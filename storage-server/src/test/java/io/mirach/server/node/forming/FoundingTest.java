@@ -56,7 +56,7 @@ raft-address: 127.0.0.1:3
                                 formed.join();
                             },
                             Clock.systemUTC());
-            List<String> tokens = founding.begin(new FoundRequest(3, 0)).codes();
+            List<String> tokens = founding.begin(new FoundRequest(3, 0, Optional.empty())).codes();
             JoinRequest last = join(tokens.get(1), "n3");
             assertThat(founding.check(new JoinCheckRequest(last.secret()))).isPresent();
             founding.redeem(join(tokens.get(0), "n2"));

@@ -30,7 +30,9 @@ final class Joining {
     /** Forms a cluster of nodes that answer; returns the administrator's credentials. */
     static Credentials found(List<ClusterNode> nodes, int placementGroups) {
         AccessClient first = new AccessClient(nodes.get(0).adminSocket());
-        List<String> codes = first.found(new FoundRequest(nodes.size(), placementGroups)).codes();
+        List<String> codes =
+                first.found(new FoundRequest(nodes.size(), placementGroups, Optional.empty()))
+                        .codes();
         for (int i = 1; i < nodes.size(); i++) {
             new AccessClient(nodes.get(i).adminSocket())
                     .joinNode(new NodeJoinRequest(codes.get(i - 1)));
