@@ -815,6 +815,7 @@ export type Volume = {
   state: VolumeState;
   createdAtMs: number;
   strictReads: boolean;
+  dataKey?: VolumeKey;
   placementGroups: number[];
   attachments: Attachment[];
   exports: NbdExport[];
@@ -838,6 +839,11 @@ export type VolumeHealth = {
   health: Health;
   problems: Problem[];
   load?: Load | null;
+};
+export type VolumeKey = {
+  wrapped: WrappedKey;
+  project: string;
+  projectId?: number | null;
 };
 export type VolumeMove = {
   id: number;
@@ -864,4 +870,9 @@ export type Work = {
   leftBytes?: number | null;
   secondsLeft?: number | null;
   problem?: string | null;
+};
+export type WrappedKey = {
+  key: string;
+  wrapped: string;
+  check: string;
 };
