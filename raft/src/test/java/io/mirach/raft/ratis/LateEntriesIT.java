@@ -2,8 +2,10 @@ package io.mirach.raft.ratis;
 
 import static io.mirach.raft.ratis.TestCluster.command;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.ratis.TestCluster.Node;
+import io.mirach.raft.ratis.peer.FirstEntries;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,10 +28,41 @@ import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entries arrive once more, behind newer ones: the connection had broken, and was slow. */
+/** Entries and heartbeats arrive in an order that a healthy group rarely sees. */
 class LateEntriesIT {
     @TempDir Path directory;
 
+    @Test
+    void aHeartbeatDoesNotCommitTheFirstEntryOfADeposedLeader() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, 3, TestCluster::quick)) {
+            UUID group = UUID.randomUUID();
+            Node follower = cluster.nodes.get(0);
+            // The others lack the group, so the test leads.
+            TestCluster.get(follower.host.createGroup(cluster.members(group)));
+            RaftServer.Division replica = follower.replica(group);
+            AppendEntriesRequestProto first =
+                    request(cluster.nodes.get(1), replica, 10).addEntries(entry(10, 0)).build();
+            AppendEntriesRequestProto heartbeat =
+                    request(cluster.nodes.get(2), replica, 11).setLeaderCommit(5).build();
+
+            for (AppendEntriesRequestProto each : List.of(first, heartbeat)) {
+                assertThat(
+                                replica.getRaftServer()
+                                        .appendEntriesAsync(FirstEntries.committingNoOthers(each))
+                                        .join()
+                                        .getResult())
+                        .isEqualTo(AppendResult.SUCCESS);
+                await().until(() -> replica.getRaftLog().getFlushIndex() == 0);
+            }
+
+            assertThat(replica.getRaftLog().getLastCommittedIndex()).isEqualTo(-1);
+            // Ratis alone commits it.
+            replica.getRaftServer().appendEntriesAsync(heartbeat).join();
+            assertThat(replica.getRaftLog().getLastCommittedIndex()).isZero();
+        }
+    }
+
+    /** Entries arrive once more, behind newer ones: the connection had broken, and was slow. */
     @Test
     void membersBehindThemStayInForce() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3, TestCluster::quick)) {
@@ -81,6 +114,20 @@ class LateEntriesIT {
                 .getRaftPeerProto();
     }
 
+    private static AppendEntriesRequestProto.Builder request(
+            Node leader, RaftServer.Division replica, long term) {
+        return AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(
+                        RaftRpcRequestProto.newBuilder()
+                                .setRequestorId(ByteString.copyFromUtf8(leader.id.toString()))
+                                .setReplyId(replica.getId().toByteString())
+                                .setRaftGroupId(
+                                        ProtoUtils.toRaftGroupIdProtoBuilder(
+                                                replica.getGroup().getGroupId())))
+                .setLeaderTerm(term)
+                .setLeaderCommit(-1);
+    }
+
     private static void append(
             Node leader,
             RaftServer.Division replica,
@@ -88,18 +135,8 @@ class LateEntriesIT {
             List<LogEntryProto> entries)
             throws IOException {
         AppendEntriesRequestProto request =
-                AppendEntriesRequestProto.newBuilder()
-                        .setServerRequest(
-                                RaftRpcRequestProto.newBuilder()
-                                        .setRequestorId(
-                                                ByteString.copyFromUtf8(leader.id.toString()))
-                                        .setReplyId(replica.getId().toByteString())
-                                        .setRaftGroupId(
-                                                ProtoUtils.toRaftGroupIdProtoBuilder(
-                                                        replica.getGroup().getGroupId())))
-                        .setLeaderTerm(entries.get(0).getTerm())
+                request(leader, replica, entries.get(0).getTerm())
                         .setPreviousLog(previous.toProto())
-                        .setLeaderCommit(-1)
                         .addAllEntries(entries)
                         .build();
         AppendEntriesReplyProto reply =

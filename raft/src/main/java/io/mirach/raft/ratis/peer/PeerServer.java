@@ -373,7 +373,9 @@ final class PeerServer {
                 AppendEntriesRequestProto request) throws IOException {
             return settings.guard().isMixed(request.getServerRequest())
                     ? MixedAnswers.answer(server, request)
-                    : server.appendEntriesAsync(PassedEntries.refusable(server, request));
+                    : server.appendEntriesAsync(
+                            PassedEntries.refusable(
+                                    server, FirstEntries.committingNoOthers(request)));
         }
 
         private CompletableFuture<Void> roomBehind(
