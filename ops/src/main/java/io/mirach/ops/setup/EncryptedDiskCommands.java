@@ -173,8 +173,13 @@ final class EncryptedDiskCommands {
                 }
             } else if (!yes) {
                 machine.confirm(warning, "erase");
-                // The answer may have taken hours. This fails if the disk was added again.
-                isRemoved(machine, plan);
+                // The answer may have taken hours.
+                if (!isRemoved(machine, plan)) {
+                    throw new MirachException(
+                                    ErrorCode.CONFLICT,
+                                    "the cluster no longer confirms that " + disk + " was removed")
+                            .withRemedy("repeat the command");
+                }
             }
             disks.erase(plan);
             out.println(

@@ -1,6 +1,5 @@
 package io.mirach.client;
 
-import io.mirach.client.cipher.SectorCipher;
 import io.mirach.client.routing.ExtentMapper.Part;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
@@ -23,8 +22,6 @@ import java.util.concurrent.CompletableFuture;
  * number is finished only when its outcome is known. Thread-safe.
  */
 final class WriteParts {
-    private static final int[] NO_CRCS = {};
-
     private final VolumeCalls calls;
     private final VolumeLife life;
     private final ByteBufAllocator allocator;
@@ -46,15 +43,14 @@ final class WriteParts {
      */
     CompletableFuture<Void> write(Part part, ByteBuf data, boolean keepZeroes) {
         // Before anything else happens to the bytes: from here to the disk and back.
-        int[] crcs =
-                life.cipher().isEmpty() ? Checksum.perBlock(part.offsetBytes(), data) : NO_CRCS;
+        int[] crcs = Checksum.perBlock(part.offsetBytes(), data);
         return send(new PendingWrite(part, Optional.of(data), crcs, keepZeroes))
                 .whenComplete((ok, failure) -> data.release());
     }
 
     /** Zeroes a part, which may be a whole extent. */
     CompletableFuture<Void> zero(Part part) {
-        return send(new PendingWrite(part, Optional.empty(), NO_CRCS, false));
+        return send(new PendingWrite(part, Optional.empty(), new int[0], false));
     }
 
     private CompletableFuture<Void> send(PendingWrite write) {
@@ -143,13 +139,6 @@ final class WriteParts {
                         new ZeroRequest(group, identity, part.offsetBytes(), part.lengthBytes()),
                         allocator);
             }
-            // Each try encrypts to the same bytes, so a write that waits holds no second buffer.
-            Optional<SectorCipher> cipher = life.cipher();
-            ByteBuf stored =
-                    cipher.isEmpty()
-                            ? data.get().retainedDuplicate()
-                            : cipher.get().encrypt(part.offsetBytes(), data.get(), allocator);
-            int[] sums = cipher.isEmpty() ? crcs : Checksum.perBlock(part.offsetBytes(), stored);
             return WriteRequestCodec.encode(
                     new WriteRequest(
                             group,
@@ -157,8 +146,8 @@ final class WriteParts {
                             part.offsetBytes(),
                             keepZeroes,
                             unsettled,
-                            sums,
-                            stored),
+                            crcs,
+                            data.get().retainedDuplicate()),
                     allocator);
         }
     }

@@ -102,9 +102,8 @@ public record MetaRebuild(
                                         order.timeMs(),
                                         false,
                                         Optional.empty(),
-                                        old.recovery()
-                                                .map(MetaRecovery::findings)
-                                                .orElse(Map.of())));
+                                        old.recovery().map(MetaRecovery::findings).orElse(Map.of()),
+                                        old.security().flatMap(Security::recoveryKey).isPresent()));
         return old.security()
                 .or(
                         () ->

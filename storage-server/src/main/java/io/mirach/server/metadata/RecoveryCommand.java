@@ -47,7 +47,8 @@ public sealed interface RecoveryCommand extends MetaCommand {
                                                             r.atMs(),
                                                             true,
                                                             r.checkedAtMs(),
-                                                            r.findings())))
+                                                            r.findings(),
+                                                            r.diskKeyInDoubt())))
                             .orElse(state));
         }
     }
@@ -72,7 +73,8 @@ public sealed interface RecoveryCommand extends MetaCommand {
                                             last.atMs(),
                                             true,
                                             Optional.of(atMs),
-                                            Map.of())))
+                                            Map.of(),
+                                            last.diskKeyInDoubt())))
                     : MetaTransition.refuse(
                             state,
                             ErrorCode.CONFLICT,

@@ -100,6 +100,19 @@ public sealed interface TrustCommand extends MetaCommand {
         }
 
         @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            MetaTransition done = TrustCommand.super.apply(state, image);
+            return state.recovery()
+                    .filter(any -> done.reply().code() == ErrorCode.OK)
+                    .map(
+                            last ->
+                                    new MetaTransition(
+                                            done.next().with(last.withDiskKeyKnown()),
+                                            done.reply()))
+                    .orElse(done);
+        }
+
+        @Override
         public String described() {
             return "recovery key " + RecoveryKey.parse(publicKey).id();
         }

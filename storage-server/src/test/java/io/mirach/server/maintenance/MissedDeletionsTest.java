@@ -170,7 +170,9 @@ class MissedDeletionsTest {
                         state.receipts(),
                         state.security(),
                         state.audit(),
-                        Optional.of(new MetaRecovery("node", 1, false, Optional.empty(), Map.of())),
+                        Optional.of(
+                                new MetaRecovery(
+                                        "node", 1, false, Optional.empty(), Map.of(), false)),
                         state.backups(),
                         state.events(),
                         MetaState.EMPTY.hostSecrets(),

@@ -466,7 +466,12 @@ class ClusterAtRestTest {
                         image,
                         Optional.of(
                                 new MetaRecovery(
-                                        "node-1", begunAtMs, stockTaken, checkedAtMs, Map.of()))));
+                                        "node-1",
+                                        begunAtMs,
+                                        stockTaken,
+                                        checkedAtMs,
+                                        Map.of(),
+                                        false))));
     }
 
     private void duty(String node, NodeDuty duty) {

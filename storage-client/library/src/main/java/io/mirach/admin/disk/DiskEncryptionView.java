@@ -9,8 +9,7 @@ import java.util.UUID;
  *
  * @param recoveryKey the id of the cluster's; empty if the cluster does not require encryption
  * @param publicKey its public half, in PEM
- * @param inDoubt whether an unfinished recovery of the metadata group may have brought back an
- *     earlier key
+ * @param inDoubt whether a recovery of the metadata group may have brought back an earlier key
  */
 public record DiskEncryptionView(
         Optional<String> recoveryKey,

@@ -11,7 +11,6 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
 import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
-import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.trust.Security;
 import io.mirach.tls.RecoveryKey;
@@ -37,7 +36,10 @@ public record DiskEncryptionReport(DiskEncryptionView view) {
             node.dataDirs().forEach(dir -> disks.add(disk(node.name(), dir.id(), last, key)));
         }
         disks.sort(Comparator.comparing(Disk::node).thenComparing(Disk::path));
-        boolean inDoubt = state.recovery().filter(MetaRecovery::awaitsCheck).isPresent();
+        boolean inDoubt =
+                state.recovery()
+                        .filter(last -> last.awaitsCheck() || last.diskKeyInDoubt())
+                        .isPresent();
         return new DiskEncryptionReport(new DiskEncryptionView(key, pem, inDoubt, disks));
     }
 

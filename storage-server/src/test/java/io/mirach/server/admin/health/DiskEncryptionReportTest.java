@@ -43,7 +43,14 @@ class DiskEncryptionReportTest {
         MetaState open =
                 MetaFixtures.stateOf(
                         MetaFixtures.after(MetaFixtures.form()).image().orElseThrow(),
-                        Optional.of(new MetaRecovery("n", 1, true, Optional.empty(), Map.of()))
+                        Optional.of(
+                                        new MetaRecovery(
+                                                "n",
+                                                1,
+                                                true,
+                                                Optional.of(2L),
+                                                Map.of(),
+                                                key.isPresent()))
                                 .filter(any -> recovered));
         return MetaTransition.apply(
                         open,
@@ -139,5 +146,12 @@ class DiskEncryptionReportTest {
                 .noneMatch(reason -> reason.remedy().contains("rewrap"))
                 .extracting(Reason::code)
                 .containsExactly("RECOVERY_KEY_IN_DOUBT", "RECOVERY_KEY_STALE");
+
+        MetaState told =
+                MetaTransition.apply(
+                                state(true, Optional.of(KEY)),
+                                new TrustCommand.SetRecoveryKey(KEY.pem()))
+                        .next();
+        assertThat(report(told).view().inDoubt()).isFalse();
     }
 }
