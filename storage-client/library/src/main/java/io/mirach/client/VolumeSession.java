@@ -152,13 +152,33 @@ class VolumeSession implements VolumeIo {
 
     @Override
     public final CompletableFuture<Void> write(long offsetBytes, ByteBuf data) {
+        if (life.cipher().isEmpty()) {
+            return store(offsetBytes, data);
+        }
+        // The ciphertext takes the plaintext's place, so a write that waits holds no second buffer.
+        ByteBuf stored;
+        try {
+            Optional<MirachException> refusal =
+                    refusal(offsetBytes, data.readableBytes(), MAX_REQUEST_BYTES, true)
+                            .or(() -> partialSectors(offsetBytes, data.readableBytes()));
+            if (refusal.isPresent()) {
+                return CompletableFuture.failedFuture(refusal.get());
+            }
+            stored = life.cipher().get().encrypt(offsetBytes, data, ByteBufAllocator.DEFAULT);
+        } catch (MirachException | OutOfMemoryError e) {
+            return CompletableFuture.failedFuture(e);
+        } finally {
+            data.release();
+        }
+        return store(offsetBytes, stored);
+    }
+
+    private CompletableFuture<Void> store(long offsetBytes, ByteBuf data) {
         int lengthBytes = data.readableBytes();
         Operation<Void> operation = state.begin(lengthBytes, true);
         Optional<MirachException> refusal =
                 refusal(offsetBytes, lengthBytes, MAX_REQUEST_BYTES, true);
-        if (refusal.isEmpty()) {
-            refusal = partialSectors(offsetBytes, lengthBytes);
-        }
+
         if (refusal.isPresent() || lengthBytes == 0) {
             data.release();
             return operation.endAtOnce(refusal, null);
