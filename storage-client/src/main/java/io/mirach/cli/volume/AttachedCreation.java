@@ -11,6 +11,7 @@ import io.mirach.cli.Progress;
 import io.mirach.model.Attachment;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -109,6 +110,7 @@ record AttachedCreation(CreateVolumeRequest wanted, String gateway) {
                 && volume.extentBytes() == wanted.extentBytes()
                 && volume.labels().equals(wanted.labels())
                 && volume.pool().equals(wanted.pool().orElse(Pool.DEFAULT))
-                && volume.options().equals(VolumeOptions.DEFAULT.with(wanted.options()));
+                && VolumeKey.replace(volume.options(), Optional.empty())
+                        .equals(VolumeOptions.DEFAULT.with(wanted.options()));
     }
 }

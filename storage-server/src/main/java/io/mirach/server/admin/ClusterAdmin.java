@@ -208,7 +208,8 @@ public final class ClusterAdmin {
                 parts.lastAnswer(),
                 parts.clock(),
                 parts.outlook(),
-                backupDesk());
+                backupDesk(),
+                parts.keyService().isConfigured());
     }
 
     WatchAdmin watchAdmin() {

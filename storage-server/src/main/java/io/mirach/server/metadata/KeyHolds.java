@@ -40,9 +40,7 @@ final class KeyHolds {
             for (VolumeId id : new TreeSet<>(now.volumesChangedSince(was))) {
                 now.volumes()
                         .find(id)
-                        .ifPresent(
-                                volume ->
-                                        requireAllowed(made.next().masterKeys(), was, now, volume));
+                        .ifPresent(volume -> requireAllowed(made.next(), was, now, volume));
             }
             return now.projects().size() < was.projects().size()
                     ? new MetaTransition(withoutRemovedProjects(was, made.next()), made.reply())
@@ -70,7 +68,8 @@ final class KeyHolds {
     }
 
     private static void requireAllowed(
-            MasterKeys keys, ClusterImage was, ClusterImage now, Volume volume) {
+            MetaState state, ClusterImage was, ClusterImage now, Volume volume) {
+        MasterKeys keys = state.masterKeys();
         Optional<Volume> old = was.volumes().find(volume.id());
         boolean enters = old.filter(known -> known.project().equals(volume.project())).isEmpty();
         boolean gainsUser = gainsUser(was.accessTo(volume.id()), now.accessTo(volume.id()));
@@ -95,6 +94,19 @@ final class KeyHolds {
                                     + volume.project()
                                     + " is not",
                     "create a new volume in that project, and copy the data; see docs/encrypted-projects.md");
+        }
+        if (enters
+                && own.isEmpty()
+                && state.recovery().filter(MetaRecovery::awaitsCheck).isPresent()
+                && keys.of(now.project(volume.project()))
+                        .anyMatch(key -> key.checked().isPresent())) {
+            throw MasterKeyChanges.conflict(
+                    "project "
+                            + volume.project()
+                            + " has a master key, and the recovery may have forgotten that it is encrypted",
+                    "mirach project set "
+                            + volume.project()
+                            + " --encrypt; or finish the recovery");
         }
         if (old.isEmpty() || gainsUser) {
             keys.requireEnabled(volume);

@@ -14,7 +14,9 @@ import io.mirach.server.metadata.key.MasterKey;
 import io.mirach.server.metadata.key.MasterKeys;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -37,12 +39,19 @@ public final class MasterKeyChanges {
         }
         MasterKeys keys = state.masterKeys();
         if (keys.byName().containsKey(name)) {
-            if (!keys.named(name).belongsTo(project)) {
-                throw conflict(
-                        "master key " + name + " is another project's",
-                        "mirach master-key create " + project.name());
+            MasterKey known = keys.named(name);
+            if (known.belongsTo(project)) {
+                return MetaTransition.unchanged(state);
             }
-            return MetaTransition.unchanged(state);
+            // A recovery has found it, in a map that had an earlier project of its name.
+            if (known.project().equals(project.name())
+                    && !known.encrypts()
+                    && keys.of(project).findAny().isEmpty()) {
+                return put(state, known.givenTo(project));
+            }
+            throw conflict(
+                    "master key " + name + " is another project's",
+                    "mirach master-key create " + project.name());
         }
         for (MasterKey old : keys.of(project).toList()) {
             if (old.encrypts() || isUsed(old, image)) {
@@ -153,6 +162,15 @@ public final class MasterKeyChanges {
         if (key.erasure().isPresent()) {
             return MetaTransition.to(state, image, state.counters(), key.erasure().get());
         }
+        for (Volume volume : misplaced(state)) {
+            if (volume.project().equals(order.project())) {
+                throw conflict(
+                        "volume "
+                                + volume.name()
+                                + " is not encrypted with the project's master key",
+                        "delete it, or move it to another project");
+            }
+        }
         if (!order.now()
                 && key.disabledAtMs()
                         .filter(since -> order.atMs() - since >= SHRED_AFTER_MS)
@@ -196,6 +214,30 @@ public final class MasterKeyChanges {
                                 new MirachException(
                                         ErrorCode.INVALID_ARGUMENT,
                                         "volume " + volume.name() + " is not encrypted"));
+    }
+
+    /** The volumes whose master key is not their project's, by id. Only a recovery leaves such. */
+    public static List<Volume> misplaced(MetaState state) {
+        ClusterImage image = state.image().orElseThrow();
+        MasterKeys keys = state.masterKeys();
+        if (state.recovery().isEmpty() || keys.byName().isEmpty()) {
+            return List.of();
+        }
+        Map<String, Optional<String>> needed = new HashMap<>();
+        return image.volumes().values().stream()
+                .filter(volume -> volume.state() != Volume.State.DELETING)
+                .filter(
+                        volume ->
+                                !VolumeKey.of(volume)
+                                        .map(VolumeKey::masterKey)
+                                        .equals(
+                                                needed.computeIfAbsent(
+                                                        volume.project(),
+                                                        name ->
+                                                                keys.encrypting(image.project(name))
+                                                                        .map(MasterKey::name))))
+                .sorted(Comparator.comparing(Volume::id))
+                .toList();
     }
 
     /** Whether the key service has confirmed that the key is gone. */

@@ -199,7 +199,8 @@ class UpgradeTest {
                         Optional::empty,
                         clock,
                         null,
-                        null)
+                        null,
+                        false)
                 .raiseLevel();
         beat(ClusterLevel.NEWEST, 1, 2, 3);
 

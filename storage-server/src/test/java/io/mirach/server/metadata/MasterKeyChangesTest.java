@@ -26,6 +26,8 @@ import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
+import io.mirach.server.admin.key.MasterKeyReports;
+import io.mirach.server.cluster.observation.KeyTroubles;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.key.MasterKeys;
 import io.netty.buffer.ByteBuf;
@@ -259,6 +261,19 @@ class MasterKeyChangesTest {
         } else if (remembered == 2) {
             encrypt();
         }
+        recover();
+        VolumeId found = find(key);
+
+        assertThat(VolumeKey.of(map().volumes().get(found))).isEqualTo(key);
+        refuse(MetaFixtures.attach(7, "gw", "proof"), ErrorCode.KEY_UNAVAILABLE);
+        accept(new KeyCommand.EnableMasterKey(KEY));
+        refuse(create("plain", "bank", Optional.empty()), ErrorCode.CONFLICT);
+        accept(new KeyCommand.ReleaseDataKey(found));
+        accept(move(found, "bank"));
+        accept(MetaFixtures.attach(7, "gw", "proof"));
+    }
+
+    private void recover() {
         state =
                 new MetaRebuild(
                                 MetaGeneration.next(map().metaGroupId(), map().version(), 0),
@@ -268,6 +283,10 @@ class MasterKeyChangesTest {
                                 AuditEvent.of(Caller.local("root", "node-1"), "", "", "", 0),
                                 Optional.empty())
                         .applyTo(state, Assertions::fail);
+    }
+
+    /** Ends the stocktaking with a volume that the map has missed. */
+    private VolumeId find(Optional<VolumeKey> key) {
         VolumeId found = new VolumeId(7);
         HeldVolume held =
                 new HeldVolume(
@@ -278,20 +297,91 @@ class MasterKeyChangesTest {
                         Map.of(7L, HeldVolume.NOTHING),
                         Optional.empty(),
                         key);
-
         accept(
                 new RecoveryCommand.AdoptVolume(
                         found, Map.of(new PlacementGroupId(1), -1L), List.of(held)));
         accept(new RecoveryCommand.StockTaken());
         accept(new VolumeCommand.VolumeOpened(found));
+        return found;
+    }
 
-        assertThat(VolumeKey.of(map().volumes().get(found))).isEqualTo(key);
-        refuse(MetaFixtures.attach(7, "gw", "proof"), ErrorCode.KEY_UNAVAILABLE);
-        accept(new KeyCommand.EnableMasterKey(KEY));
+    private List<String> reported(String code) {
+        return new MasterKeyReports(state, new KeyTroubles())
+                .reasons(true).stream()
+                        .filter(reason -> reason.code().equals(code))
+                        .flatMap(reason -> reason.items().stream())
+                        .toList();
+    }
+
+    @Test
+    void aProjectThatARecoveryHasLeftPlainTakesNoPlaintext() {
+        accept(new KeyCommand.CheckMasterKey(KEY, SAMPLE.check()));
+        VolumeId deleted = open("old", "bank", Optional.empty());
+        recover();
+        accept(new RecoveryCommand.AdoptVolume(deleted, Map.of(), List.of()));
+        accept(new RecoveryCommand.StockTaken());
+
+        assertThat(reported("ENCRYPTION_IN_DOUBT")).contains("bank");
         refuse(create("plain", "bank", Optional.empty()), ErrorCode.CONFLICT);
-        accept(new KeyCommand.ReleaseDataKey(found));
+        accept(new RecoveryCommand.RecoveryChecked(0));
+        accept(create("plain", "bank", Optional.empty()));
+    }
+
+    @Test
+    void aFoundKeyRejoinsAProjectOfItsName() {
+        state = MetaFixtures.secured(ClusterLevel.DATA_KEYS, true);
+        accept(
+                new VolumeCommand.SetProjectLimits(
+                        "bank",
+                        new Project.QuotaChange(
+                                Optional.empty(), Optional.empty(), Optional.empty()),
+                        Project.Quota.NONE));
+        recover();
+        VolumeId found =
+                find(
+                        dataKey()
+                                .map(
+                                        key ->
+                                                new VolumeKey(
+                                                        key.wrapped(),
+                                                        "bank",
+                                                        Optional.of(4711L))));
+        assertThat(reported("ENCRYPTION_MISMATCH")).hasSize(1);
+
+        accept(new KeyCommand.AddMasterKey("bank", SAMPLE));
+        accept(new KeyCommand.EnableMasterKey(KEY));
+        accept(new KeyCommand.EncryptProject("bank"));
         accept(move(found, "bank"));
-        accept(MetaFixtures.attach(7, "gw", "proof"));
+        assertThat(reported("ENCRYPTION_MISMATCH")).isEmpty();
+    }
+
+    @Test
+    void noCertificateCoversAPlainVolume() {
+        VolumeId plain = open("plain", "bank", Optional.empty());
+        recover();
+        find(dataKey());
+
+        refuse(new KeyCommand.ShredProject("bank", true, "root", 0), ErrorCode.CONFLICT);
+        accept(move(plain, "shop"));
+        accept(new KeyCommand.ShredProject("bank", true, "root", 0));
+    }
+
+    @Test
+    void shreddingBackupsDoesNotResumeAShreddingOfVolumes() {
+        encrypt();
+        accept(
+                new BackupCommand(
+                        new BackupChange.AddKey(
+                                "bank",
+                                Optional.empty(),
+                                new WrappedKey("transit-" + "b".repeat(32), "vault:v1:x", "c"))));
+        accept(new KeyCommand.ShredProject("bank", true, "root", 0));
+
+        refuse(
+                new BackupCommand(
+                        new BackupChange.OrderErasure(
+                                "bank", Optional.empty(), Optional.empty(), "root", 0)),
+                ErrorCode.CONFLICT);
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
 import io.mirach.model.alert.AlertTarget;
+import io.mirach.model.backup.WrappedKey;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.Json;
@@ -159,6 +160,11 @@ final class RandomCommands {
                                     List.of(),
                                     List.of(),
                                     NUMBERS[random.nextInt(NUMBERS.length)]));
+        } else if (type == WrappedKey.class && random.nextInt(8) > 0) {
+            String key =
+                    (random.nextBoolean() ? WrappedKey.MASTER : "transit") + "-" + "a".repeat(32);
+            return Json.mapper()
+                    .valueToTree(new WrappedKey(key, "vault:v1:a", TEXTS[random.nextInt(2)]));
         } else if (type == Sso.class && random.nextInt(8) > 0) {
             return Json.mapper()
                     .valueToTree(SsoRightsTest.sso(random.nextInt(4), SsoRightsTest.ADMINS));

@@ -4,7 +4,6 @@ import io.mirach.admin.ClusterRecoveryView;
 import io.mirach.admin.StatusView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
-import io.mirach.model.Project;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
@@ -91,19 +90,6 @@ public final class RecoveredCluster {
                     ClusterRecoveryView.REVOCATIONS_IN_DOUBT,
                     "keys and tokens that were revoked shortly before the metadata group was lost may be valid again",
                     "revoke them again; see: mirach access ls");
-        }
-        List<String> unsure =
-                recovery.awaitsCheck() && recovery.stockTaken()
-                        ? emptyPlainProjects(state)
-                        : List.of();
-        if (!unsure.isEmpty()) {
-            reasons.add(
-                    StatusView.Health.WARN,
-                    "ENCRYPTION_IN_DOUBT",
-                    "empty projects that may have been encrypted shortly before the metadata group was lost: "
-                            + unsure.size(),
-                    "repeat 'mirach project set PROJECT --encrypt' before they get volumes",
-                    unsure);
         }
         List<String> kept = kept(image, recovery.awaitsCheck());
         if (recovery.stockTaken() && !kept.isEmpty()) {
@@ -216,23 +202,5 @@ public final class RecoveredCluster {
                         held.node().name());
             }
         }
-    }
-
-    /**
-     * No volume can tell that such a project was encrypted. Only for clusters that use encryption.
-     */
-    private static List<String> emptyPlainProjects(MetaState state) {
-        ClusterImage image = state.image().orElseThrow();
-        return state.masterKeys().byName().isEmpty()
-                ? List.of()
-                : image.projects().values().stream()
-                        .filter(
-                                project ->
-                                        state.masterKeys().encrypting(project).isEmpty()
-                                                && image.volumes().useOf(project.name()).volumes()
-                                                        == 0)
-                        .map(Project::name)
-                        .sorted()
-                        .toList();
     }
 }

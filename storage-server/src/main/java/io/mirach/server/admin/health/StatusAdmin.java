@@ -65,6 +65,7 @@ public final class StatusAdmin {
     private final ClusterClock clock;
     private final Outlook outlook;
     private final BackupDesk backups;
+    private final boolean hasKeyService;
 
     /**
      * @param lastAnswer what the meta leader last said to this node
@@ -78,7 +79,9 @@ public final class StatusAdmin {
             Supplier<Optional<HeartbeatReply>> lastAnswer,
             ClusterClock clock,
             Outlook outlook,
-            BackupDesk backups) {
+            BackupDesk backups,
+            boolean hasKeyService) {
+        this.hasKeyService = hasKeyService;
         this.leader = leader;
         this.observations = observations;
         this.upgrade = upgrade;
@@ -245,7 +248,7 @@ public final class StatusAdmin {
                         .withReasons(new AlertReports(leader.state()).reasons())
                         .withReasons(
                                 new MasterKeyReports(leader.state(), observations.keyTroubles())
-                                        .reasons())
+                                        .reasons(hasKeyService))
                         .withReasons(new MoveReport(leader.state(), outlook.moveNotes()).reasons())
                         .with(upgrade.view())
                         .with(encryption.completing(access));

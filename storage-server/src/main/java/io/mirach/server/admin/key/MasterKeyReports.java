@@ -6,19 +6,23 @@ import io.mirach.backup.key.TransitKeys;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;
+import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.observation.KeyTroubles;
 import io.mirach.server.keys.KeyProbes;
 import io.mirach.server.metadata.MasterKeyChanges;
+import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.key.MasterKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The views and the health of master keys. Never blocks. */
 public record MasterKeyReports(MetaState state, KeyTroubles troubles) {
@@ -72,8 +76,88 @@ public record MasterKeyReports(MetaState state, KeyTroubles troubles) {
                 : MasterKeyView.State.UNCHECKED;
     }
 
-    public List<StatusView.Reason> reasons() {
+    /**
+     * No volume can tell that such a project was encrypted: it has none, or only ones that the map
+     * had wrong.
+     */
+    private List<String> projectsInDoubt(MetaRecovery recovery) {
+        ClusterImage image = state.image().orElseThrow();
+        Set<String> proven =
+                image.volumes().values().stream()
+                        .filter(
+                                volume ->
+                                        !recovery.findings()
+                                                .containsKey(Long.toString(volume.id().value())))
+                        .map(Volume::project)
+                        .collect(Collectors.toSet());
+        return Stream.concat(
+                        Stream.of(VolumeLabels.DEFAULT_PROJECT), image.projects().keySet().stream())
+                .distinct()
+                .filter(
+                        name ->
+                                !proven.contains(name)
+                                        && state.masterKeys()
+                                                .encrypting(image.project(name))
+                                                .isEmpty())
+                .sorted()
+                .toList();
+    }
+
+    private List<StatusView.Reason> afterRecovery(boolean hasKeyService) {
         List<StatusView.Reason> reasons = new ArrayList<>();
+        List<String> unsure =
+                state.recovery()
+                        .filter(
+                                recovery ->
+                                        hasKeyService
+                                                && recovery.stockTaken()
+                                                && recovery.awaitsCheck())
+                        .map(this::projectsInDoubt)
+                        .orElse(List.of());
+        if (!unsure.isEmpty()) {
+            reasons.add(
+                    new StatusView.Reason(
+                            StatusView.Health.WARN,
+                            "ENCRYPTION_IN_DOUBT",
+                            "projects that may have been encrypted shortly before the metadata group was lost: "
+                                    + unsure.size(),
+                            "encrypt those again before they get volumes; see docs/encrypted-projects.md",
+                            unsure));
+        }
+        List<String> misplaced =
+                MasterKeyChanges.misplaced(state).stream()
+                        .map(
+                                volume ->
+                                        "volume "
+                                                + volume.name()
+                                                + " in project "
+                                                + volume.project()
+                                                + VolumeKey.of(volume)
+                                                        .map(
+                                                                key ->
+                                                                        " has "
+                                                                                + key.masterKey()
+                                                                                + " of project "
+                                                                                + key.project())
+                                                        .orElse(" is not encrypted"))
+                        .toList();
+        if (!misplaced.isEmpty()) {
+            reasons.add(
+                    new StatusView.Reason(
+                            StatusView.Health.WARN,
+                            "ENCRYPTION_MISMATCH",
+                            "volumes whose master key is not their project's: " + misplaced.size(),
+                            "move each to its project; see docs/encrypted-projects.md",
+                            misplaced));
+        }
+        return reasons;
+    }
+
+    /**
+     * @param hasKeyService whether this node's configuration names one
+     */
+    public List<StatusView.Reason> reasons(boolean hasKeyService) {
+        List<StatusView.Reason> reasons = afterRecovery(hasKeyService);
         SortedMap<String, MirachException> problems = troubles.all();
         state.masterKeys()
                 .all()

@@ -6,6 +6,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.WrappedChainKey;
+import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
@@ -153,7 +154,8 @@ final class KeyChanges {
                 keys.stream().flatMap(key -> key.erasure().stream()).map(all::erasure).findFirst();
         if (begun.isPresent()) {
             if (begun.get().volume().isPresent() != order.volume().isPresent()
-                    || !masterKeys.isEmpty()) {
+                    || !masterKeys.isEmpty()
+                    || begun.get().keys().stream().anyMatch(WrappedKey::isMaster)) {
                 throw Edit.conflict(
                         "the erasure of "
                                 + begun.get()

@@ -87,6 +87,18 @@ public record MasterKey(
                 erasure);
     }
 
+    public MasterKey givenTo(Project other) {
+        return new MasterKey(
+                name,
+                other.name(),
+                other.id(),
+                checked,
+                candidate,
+                encrypts,
+                disabledAtMs,
+                erasure);
+    }
+
     public MasterKey encrypting() {
         return new MasterKey(
                 name, project, projectId, checked, candidate, true, disabledAtMs, erasure);
