@@ -71,7 +71,7 @@ class DiskPreparationIT {
                         sh(
                                 "f=$(mktemp -p .) && truncate -s "
                                         + size
-                                        + " $f && losetup -fP --show $f"));
+                                        + " $f && flock /dev/loop-control losetup -fP --show $f"));
         devices.add(made);
         return made;
     }

@@ -82,7 +82,10 @@ class EncryptedDisksIT {
     }
 
     private Path newDevice() throws Exception {
-        loops.add(Path.of(sh("f=$(mktemp -p .) && truncate -s 320M $f && losetup -fP --show $f")));
+        loops.add(
+                Path.of(
+                        sh(
+                                "f=$(mktemp -p .) && truncate -s 320M $f && flock /dev/loop-control losetup -fP --show $f")));
         return loops.get(loops.size() - 1);
     }
 

@@ -43,8 +43,18 @@ final class MapperlessHost extends NodeHost {
         if (call.startsWith("cryptsetup open") && !call.contains("--test-passphrase")) {
             super.run(program, "open", "--test-passphrase", arguments[2], arguments[3]);
             String mode = arguments[1].equals("--readonly") ? "-fr" : "-f";
+            // Two at once would open the same free device, which then counts as in use.
             Files.createSymbolicLink(
-                    mapping, Path.of(super.run("losetup", mode, "--show", "-o16M", arguments[3])));
+                    mapping,
+                    Path.of(
+                            super.run(
+                                    "flock",
+                                    "/dev/loop-control",
+                                    "losetup",
+                                    mode,
+                                    "--show",
+                                    "-o16M",
+                                    arguments[3])));
             deviceOfMapping.put(last, arguments[3]);
             return "";
         }
