@@ -39,7 +39,7 @@
       <artifactId>AmazonCorrettoCryptoProvider</artifactId>
       <version>${corretto-crypto.version}</version>
       <classifier>linux-${native.arch}</classifier>
-      <optional>true</optional>
+      <scope>provided</scope>
     </dependency>
     <!-- Native code is optional: without it, the library uses the JDK's sockets and TLS. -->
     <dependency>
