@@ -53,6 +53,10 @@ public final class BackupExamples implements AutoCloseable {
 
     public void heard(HttpResponse<String> answer) throws IOException {
         JsonNode view = Json.mapper().readTree(answer.body());
+        if (answer.uri().getPath().matches("/v1/(master-keys|projects)\\b.*")) {
+            // These keys are in the nodes' key service.
+            return;
+        }
         if (view.has("sample")) {
             WrappedKey sample = Json.mapper().treeToValue(view.get("sample"), WrappedKey.class);
             words.put("PLAIN", HexFormat.of().formatHex(keys.unwrap(sample)));

@@ -59,6 +59,12 @@ import java.util.function.Supplier;
  * time starts and stops it.
  */
 public final class SimulatedNode {
+    /**
+     * All nodes of a cluster that enforces authentication have this one key, so a replaced node
+     * needs no new one.
+     */
+    public static final String KEY_DIGEST = "0".repeat(64);
+
     private static final long MIB = 1 << 20;
     private static final Duration REPLACE_AFTER = Duration.ofSeconds(10);
     private static final Duration TRASH_KEEP = Duration.ofSeconds(10);
@@ -309,7 +315,10 @@ public final class SimulatedNode {
             return network.connect(
                     loop,
                     stateDir.isPresent()
-                            ? Caller.of("", Grant.ofNode(name()), name())
+                            ? Caller.of(
+                                    keyService.isPresent() ? KEY_DIGEST : "",
+                                    Grant.ofNode(name()),
+                                    name())
                             : Caller.anyone(name()),
                     metaGeneration);
         }

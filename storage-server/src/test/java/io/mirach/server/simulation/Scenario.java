@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -70,7 +71,7 @@ final class Scenario {
         KeyAdministrator keys = new KeyAdministrator(cluster);
         if (cluster.isEncrypted) {
             cluster.secure();
-            awaitRest(keys::encrypt);
+            awaitRestAfter(keys::encrypt);
         } else {
             cluster.network.makeReleased("g2");
         }
@@ -105,7 +106,7 @@ final class Scenario {
             cluster.disks.freeAll();
             awaitRest(operator::raiseLevel);
             if (cluster.isEncrypted) {
-                awaitRest(keys::enable);
+                awaitRestAfter(keys::enable);
             }
             cluster.disks.checkpointRepairs();
         }
@@ -135,7 +136,7 @@ final class Scenario {
                     return cluster.map().volumes().isEmpty();
                 });
         if (cluster.isEncrypted) {
-            awaitRest(keys::shred);
+            awaitRestAfter(keys::shred);
         }
         if (cluster.hasTenants && world.chance(0.5)) {
             new Alerting(cluster, this::awaitRest).run(operator);
@@ -253,5 +254,15 @@ final class Scenario {
                                 + String.join("\n  ", unfinished));
             }
         }
+    }
+
+    /** Repeats an order until it succeeds. A repetition after that would disturb the rest. */
+    private void awaitRestAfter(BooleanSupplier order) {
+        AtomicBoolean done = new AtomicBoolean();
+        awaitRest(
+                () -> {
+                    done.set(done.get() || order.getAsBoolean());
+                    return done.get();
+                });
     }
 }

@@ -225,7 +225,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
         world.oneOf(serving()).log(command);
     }
 
-    /** The cluster is not closed, since guests have no keys. */
+    /** Only an encrypted cluster is closed: the guests of others have no keys. */
     void secure() {
         log(
                 new TrustCommand.Secure(
@@ -233,7 +233,9 @@ final class SimulatedCluster implements FakeRaft.Observer {
                                 map().clusterId(),
                                 isEncrypted,
                                 SimulatedKeys.AUTHORITY,
-                                Map.of())));
+                                isEncrypted
+                                        ? Map.of(SimulatedNode.KEY_DIGEST, Grant.ofNode("all"))
+                                        : Map.of())));
     }
 
     /** Only a public half: making a key would take seconds. */
