@@ -61,7 +61,23 @@ public final class BackupSettings {
             @Nullable String mount,
             @Nullable String tokenFile,
             @Nullable String ca,
-            @Nullable String namespace) {}
+            @Nullable String namespace) {
+        /**
+         * Fails as {@link BackupSettings#of} does.
+         *
+         * @param section of the configuration file, for messages
+         */
+        public KeyHolder keys(String section) {
+            Path token = requiredPath(section + ".token-file", tokenFile());
+            return new TransitKeys(
+                    new TransitService(
+                            ConfigFile.required(section + ".address", address()),
+                            Objects.requireNonNullElse(mount(), TransitKeys.KIND),
+                            Optional.ofNullable(namespace()),
+                            new TokenFile(token)::read,
+                            path(section + ".ca", ca()).map(BackupSettings::trust)));
+        }
+    }
 
     /** The way into an S3 store. */
     public record Store(
@@ -109,7 +125,7 @@ public final class BackupSettings {
         Optional<KeyHolder> files = path("backups.keys", content.keys()).map(KeyFiles::new);
         Optional<KeyHolder> transit =
                 Optional.ofNullable(content.transit())
-                        .map(written -> transit("backups.transit", written));
+                        .map(written -> written.keys("backups.transit"));
         return new BackupSettings(
                 name ->
                         Optional.ofNullable(stores.get(name))
@@ -170,22 +186,6 @@ public final class BackupSettings {
         }
         Optional<HttpProxy> proxy = HttpProxy.ofSetting(key + ".proxy", store.proxy());
         return endpoint -> proxy;
-    }
-
-    /**
-     * Fails as {@link #of} does.
-     *
-     * @param section of the configuration file, for messages
-     */
-    public static KeyHolder transit(String section, Transit written) {
-        Path token = requiredPath(section + ".token-file", written.tokenFile());
-        return new TransitKeys(
-                new TransitService(
-                        ConfigFile.required(section + ".address", written.address()),
-                        Objects.requireNonNullElse(written.mount(), TransitKeys.KIND),
-                        Optional.ofNullable(written.namespace()),
-                        new TokenFile(token)::read,
-                        path(section + ".ca", written.ca()).map(BackupSettings::trust)));
     }
 
     private static Path requiredPath(String key, @Nullable String text) {

@@ -25,7 +25,8 @@ final class CommandList implements IHelpSectionRenderer {
                 new Task("Back up and recover", "backup backup-store key standby"),
                 new Task("Monitor", "status events alert advise df top explain console"),
                 new Task("Manage the cluster", "cluster node disk pool pg rebalance ok-to-stop"),
-                new Task("Control access", "login logout sso user token access ca audit"),
+                new Task(
+                        "Control access", "login logout sso user token access ca master-key audit"),
                 new Task("Test", "bench chaos verify-install"));
     }
 

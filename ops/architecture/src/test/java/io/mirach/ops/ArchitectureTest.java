@@ -1,6 +1,7 @@
 package io.mirach.ops;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
@@ -15,6 +16,10 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.Slice;
+import io.mirach.backup.BackupSettings;
+import io.mirach.backup.key.KeyVersion;
+import io.mirach.backup.key.KeyWrapper;
+import io.mirach.backup.key.TransitKeys;
 import io.mirach.cli.CommandProvider;
 import io.mirach.cli.ExitCode;
 import java.util.stream.Stream;
@@ -134,10 +139,19 @@ class ArchitectureTest {
                     .should()
                     .dependOnClassesThat(
                             resideInAnyPackage(
-                                    "io.mirach.nbd..",
-                                    "io.mirach.nvme..",
-                                    "io.mirach.gateway..",
-                                    "io.mirach.backup.."));
+                                            "io.mirach.nbd..",
+                                            "io.mirach.nvme..",
+                                            "io.mirach.gateway..",
+                                            "io.mirach.backup..")
+                                    // Nodes unwrap the data keys of volumes by the same key
+                                    // service.
+                                    .and(
+                                            not(
+                                                    belongToAnyOf(
+                                                            KeyWrapper.class,
+                                                            KeyVersion.class,
+                                                            TransitKeys.class,
+                                                            BackupSettings.Transit.class))));
 
     @ArchTest
     static final ArchRule ratisStaysBehindItsSeam =

@@ -169,7 +169,7 @@ public final class NodeConfigFile {
                         Optional.ofNullable(content.auditSyslog())
                                 .map(text -> address("audit-syslog", text)),
                         Optional.ofNullable(content.transit())
-                                .map(written -> BackupSettings.transit("transit", written))),
+                                .map(written -> written.keys("transit"))),
                 classesOf(content, file));
     }
 
