@@ -18,7 +18,8 @@ OFFSET = 2 * LENGTH
 def main(key: bytes, plaintext: Path, out: Path, paths: list[Path]) -> None:
     # The first 16 bytes only locate the ciphertext.
     tweak = (OFFSET // 512).to_bytes(16, "little")
-    begin = Cipher(algorithms.AES(key), modes.XTS(tweak)).encryptor().update(plaintext.read_bytes()[OFFSET : OFFSET + 16])
+    encryptor = Cipher(algorithms.AES(key), modes.XTS(tweak)).encryptor()
+    begin = encryptor.update(plaintext.read_bytes()[OFFSET : OFFSET + 16])
     spellings = [key[:32], key[32:], key.hex().encode(), base64.b64encode(key)]
     for file in (each for path in paths for each in (path, *path.rglob("*")) if each.is_file()):
         try:
