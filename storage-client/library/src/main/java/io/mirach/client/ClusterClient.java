@@ -12,11 +12,9 @@ import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
-import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
-import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -70,13 +68,13 @@ final class ClusterClient implements MirachClient {
     private final ClusterRouting routing;
     private final ByteBufAllocator allocator = ByteBufAllocator.DEFAULT;
     private final Set<AttachmentLife> attached = ConcurrentHashMap.newKeySet();
-    private final Set<SnapshotLife> snapshots = ConcurrentHashMap.newKeySet();
-    // By volume, how many are open or being opened.
-    private final Map<VolumeId, Integer> openSnapshots = new ConcurrentHashMap<>();
+
     private final AtomicLong abandonedBytes = new AtomicLong();
     private final AttachmentRenewals renewals;
     private final TrustFollower trust;
     private final DataKeys keys = new DataKeys(this::askForKey);
+    private final OpenSnapshots snapshots =
+            new OpenSnapshots(keys, () -> newestImage(MapScope.TOPOLOGY), this::sessionOf);
     private volatile boolean closed;
     private volatile Optional<String> place = Optional.empty();
     private volatile Supplier<List<GatewayRun.Served>> serving = List::of;
@@ -92,7 +90,7 @@ final class ClusterClient implements MirachClient {
         this.map =
                 new MapFollower(
                         () -> network.firstContact(config),
-                        () -> MapScope.ofGateway(config.gateway(), openSnapshots.keySet()));
+                        () -> MapScope.ofGateway(config.gateway(), snapshots.volumes()));
         this.connections = network.connect(config, loops, map::clusterId);
         this.timer = loops.next();
         this.routing = new ClusterRouting(map::image, connections, timer, config.routing());
@@ -130,15 +128,7 @@ final class ClusterClient implements MirachClient {
         }
         attached.forEach(life -> life.observe(image));
         snapshots.forEach(life -> life.observe(image));
-        keys.forgetUnless(
-                volume -> openSnapshots.containsKey(volume) || isAssigned(image.accessTo(volume)));
-    }
-
-    private boolean isAssigned(VolumeAccess access) {
-        String self = config.gateway();
-        return access.heldBy(self).isPresent()
-                || access.exportAt(self).isPresent()
-                || access.hostsAt(self).findAny().isPresent();
+        keys.forgetUnused(image, config.gateway(), snapshots.volumes());
     }
 
     @Override
@@ -203,7 +193,7 @@ final class ClusterClient implements MirachClient {
                 .thenCompose(attached -> orAgain(attached, volume, mode));
     }
 
-    private static Volume existing(ClusterImage image, VolumeId id) {
+    static Volume existing(ClusterImage image, VolumeId id) {
         return Optional.ofNullable(image.volumes().get(id))
                 .filter(Volume::exists)
                 .orElseThrow(
@@ -396,49 +386,10 @@ final class ClusterClient implements MirachClient {
     public CompletableFuture<OpenSnapshot> openSnapshot(SnapshotName name) {
         // By the newest map: under the same name there may have been another one.
         return newestImage(MapScope.ofName(name.volume()))
-                .thenCompose(image -> follow(named(image, name.volume()), name));
+                .thenCompose(image -> snapshots.follow(named(image, name.volume()), name));
     }
 
-    /** Opens a snapshot, and has the map follow its volume until it is closed. */
-    private CompletableFuture<OpenSnapshot> follow(Volume volume, SnapshotName name) {
-        VolumeId id = volume.id();
-        openSnapshots.merge(id, 1, Integer::sum);
-        CompletableFuture<OpenSnapshot> opened =
-                keys.of(volume)
-                        .thenCompose(
-                                key ->
-                                        newestImage(MapScope.TOPOLOGY)
-                                                .thenApply(
-                                                        image ->
-                                                                open(
-                                                                        image,
-                                                                        existing(image, id),
-                                                                        name,
-                                                                        key)));
-        opened.thenCompose(OpenSnapshot::closed)
-                .whenComplete(
-                        (over, failure) ->
-                                openSnapshots.computeIfPresent(
-                                        id, (same, count) -> count > 1 ? count - 1 : null));
-        return opened;
-    }
-
-    private OpenSnapshot open(
-            ClusterImage image, Volume volume, SnapshotName name, Optional<DataKeys.Held> key) {
-        Snapshot snapshot =
-                volume.snapshotNamed(name.name())
-                        .orElseThrow(
-                                () ->
-                                        new MirachException(
-                                                ErrorCode.NO_SUCH_SNAPSHOT,
-                                                "there is no snapshot '" + name + "'"));
-        if (snapshot.state() != Snapshot.State.READY) {
-            throw new MirachException(
-                    ErrorCode.SNAPSHOT_NOT_READY, "snapshot '" + name + "' is still being taken");
-        }
-        SnapshotLife life = new SnapshotLife(volume, snapshot, image.version(), key);
-        snapshots.add(life);
-        life.explanation().thenRun(() -> snapshots.remove(life));
+    private OpenSnapshot sessionOf(SnapshotLife life) {
         VolumeCalls calls = new VolumeCalls(life, routing, map, timer, config.routing());
         if (closed) {
             life.end(new MirachException(ErrorCode.SHUTTING_DOWN, "client is closed"));

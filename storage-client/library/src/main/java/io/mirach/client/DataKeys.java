@@ -1,7 +1,9 @@
 package io.mirach.client;
 
 import io.mirach.client.cipher.SectorCipher;
+import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.backup.WrappedKey;
@@ -13,9 +15,9 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -66,8 +68,24 @@ final class DataKeys {
                 new SectorCipher(HexFormat.of().parseHex(reply.hex())));
     }
 
-    /** Sessions keep their own reference. */
-    synchronized void forgetUnless(Predicate<VolumeId> isUsed) {
-        known.entrySet().removeIf(each -> each.getValue().isDone() && !isUsed.test(each.getKey()));
+    /**
+     * Keeps the keys of the volumes that are attached or assigned to this client. Sessions keep
+     * their own reference.
+     *
+     * @param read the volumes whose snapshots it reads
+     */
+    synchronized void forgetUnused(ClusterImage image, String self, Set<VolumeId> read) {
+        known.entrySet()
+                .removeIf(
+                        each ->
+                                each.getValue().isDone()
+                                        && !read.contains(each.getKey())
+                                        && !isAssigned(image.accessTo(each.getKey()), self));
+    }
+
+    private static boolean isAssigned(VolumeAccess access, String self) {
+        return access.heldBy(self).isPresent()
+                || access.exportAt(self).isPresent()
+                || access.hostsAt(self).findAny().isPresent();
     }
 }

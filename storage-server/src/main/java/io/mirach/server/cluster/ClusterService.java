@@ -55,17 +55,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Answers the native requests about the cluster as a whole. Any node that has the whole map tells
  * of it; all else is the meta leader's. Thread-safe; never blocks.
  */
 public final class ClusterService {
-    private static final Logger LOG = LoggerFactory.getLogger(ClusterService.class);
+
     private static final int MAX_NAME_CHARS = 255;
 
     /** Longer than any migration should take. */
@@ -431,8 +428,7 @@ public final class ClusterService {
                         .filter(any -> meta.state().level().inForce() >= ClusterLevel.MAP_IN_PARTS);
         upgrade.tend();
         ClusterImage image = map.image();
-        changed(image, heartbeat.node(), this::mayMove)
-                .ifPresent(change -> update(image.nodes().get(node), change));
+        new NodeUpdates(meta, observations).heard(image, heartbeat.node());
         // Nodes serve by the version that it says: one that leads no more must not say an old one.
         // And until it is ready, what it has heard of others may be of its former leadership.
         return meta.ready()
@@ -447,57 +443,6 @@ public final class ClusterService {
                                         stamp,
                                         Optional.of(
                                                 observations.ranks().against(heartbeat.node()))));
-    }
-
-    /**
-     * What the map is to learn of a node that it knows otherwise. Each attempt is an entry of the
-     * log, and there is one heartbeat per second: so none for what the map would not take over.
-     * That is what the cluster asks of the node, of which the node knows nothing, and other data
-     * dirs, which come by an order only.
-     *
-     * @param mayMove whether the map may learn of other Raft addresses of a node that it knows
-     */
-    static Optional<MetaCommand> changed(
-            ClusterImage image, StorageNode heard, Predicate<StorageNode> mayMove) {
-        StorageNode known = image.nodes().get(heard.name());
-        // While the cluster is being formed, there is no map to change.
-        if (image.version() == 0 || known == null || known.equals(heard.with(known.duty()))) {
-            return Optional.empty();
-        }
-        if (known.dataDirs().equals(heard.dataDirs())) {
-            return Optional.of(new NodeCommand.UpdateNode(heard));
-        }
-        return known.hasDataDirsOf(heard) && mayMove.test(known)
-                ? Optional.of(new NodeCommand.RelocateNode(heard))
-                : Optional.empty();
-    }
-
-    /**
-     * To a leader that has not begun, all nodes seem silent. Its lease may need the new address.
-     */
-    private boolean mayMove(StorageNode known) {
-        return meta.hasBegun()
-                && observations.hasLeft(known)
-                && meta.state().level().inForce() >= 1;
-    }
-
-    private void update(StorageNode before, MetaCommand change) {
-        meta.propose(change)
-                .thenApply(MetaReply::orThrow)
-                .whenComplete(
-                        (reply, failure) -> {
-                            if (failure == null) {
-                                LOG.info("a node has changed: {}", change);
-                                if (change instanceof NodeCommand.RelocateNode) {
-                                    observations.moved(before);
-                                }
-                            } else {
-                                LOG.warn(
-                                        "a node differs from what the cluster knows: {}: {}",
-                                        change,
-                                        failure.getMessage());
-                            }
-                        });
     }
 
     private void requireLeader() {

@@ -1,5 +1,9 @@
 package io.mirach.server.chunk.service;
 
+import static io.mirach.server.chunk.service.Answers.answer;
+import static io.mirach.server.chunk.service.Answers.failed;
+import static io.mirach.server.chunk.service.Answers.noSuchGroup;
+
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.PlacementGroupId;
@@ -49,7 +53,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -201,17 +204,6 @@ public final class ChunkService implements AutoCloseable {
                 (caller, body) ->
                         empty(answer(body, AddressedOrder::decode, this::orderIfAddressed)));
         return handlers;
-    }
-
-    private static <Q, R> CompletableFuture<R> answer(
-            ByteBuf body,
-            Function<ByteBuf, Q> decoder,
-            Function<Q, CompletableFuture<R>> operation) {
-        try {
-            return operation.apply(decoder.apply(body));
-        } catch (MirachException e) {
-            return CompletableFuture.failedFuture(e);
-        }
     }
 
     // What is timed is noted where the answer is made: a stage of its own would cost each request.
@@ -484,14 +476,6 @@ public final class ChunkService implements AutoCloseable {
     /** Reads on a reader thread of the group's data dir, and reports the damage that it meets. */
     public <R> CompletableFuture<R> read(ServedGroup group, Supplier<R> work) {
         return group.dir().readers().submit(() -> groups.read(group, work));
-    }
-
-    private static <R> CompletableFuture<R> noSuchGroup(PlacementGroupId id) {
-        return failed(ErrorCode.NO_SUCH_PLACEMENT_GROUP, id + " is not served here");
-    }
-
-    private static <R> CompletableFuture<R> failed(ErrorCode code, String detail) {
-        return CompletableFuture.failedFuture(new MirachException(code, detail));
     }
 
     /** Answers no further reads; those that wait fail with SHUTTING_DOWN. */

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class ClusterServiceTest {
+class NodeUpdatesTest {
     private static final StorageNode HEARD = MetaFixtures.node(1);
 
     private static ClusterImage with(NodeDuty duty) {
@@ -43,11 +43,11 @@ class ClusterServiceTest {
                         NodeDuty.FULL,
                         NodeDuty.FULL.inMaintenanceUntil(1_000),
                         NodeDuty.FULL.with(NodeDuty.State.DRAINING))) {
-            assertThat(ClusterService.changed(with(duty), HEARD, known -> true))
+            assertThat(NodeUpdates.changed(with(duty), HEARD, known -> true))
                     .as("%s", duty)
                     .isEmpty();
         }
-        assertThat(ClusterService.changed(with(NodeDuty.FULL), MetaFixtures.node(9), n -> true))
+        assertThat(NodeUpdates.changed(with(NodeDuty.FULL), MetaFixtures.node(9), n -> true))
                 .isEmpty();
     }
 
@@ -65,7 +65,7 @@ class ClusterServiceTest {
                         Map.of(),
                         Map.of(),
                         Map.of());
-        assertThat(ClusterService.changed(before, at("127.0.0.1:1", HEARD.dataDirs()), n -> true))
+        assertThat(NodeUpdates.changed(before, at("127.0.0.1:1", HEARD.dataDirs()), n -> true))
                 .isEmpty();
     }
 
@@ -73,16 +73,16 @@ class ClusterServiceTest {
     void newAddressesAreTakenOverAndNewDataDirsAreNot() {
         ClusterImage image = with(NodeDuty.FULL.with(NodeDuty.State.DRAINING));
         StorageNode moved = at("127.0.0.1:1", HEARD.dataDirs());
-        assertThat(ClusterService.changed(image, moved, known -> false))
+        assertThat(NodeUpdates.changed(image, moved, known -> false))
                 .contains(new NodeCommand.UpdateNode(moved));
         StorageNode elsewhere =
                 at(
                         "127.0.0.2:1",
                         List.of(new DataDir(HEARD.dataDirs().get(0).id(), "127.0.0.2:7")));
-        assertThat(ClusterService.changed(image, elsewhere, known -> false)).isEmpty();
-        assertThat(ClusterService.changed(image, elsewhere, known -> true))
+        assertThat(NodeUpdates.changed(image, elsewhere, known -> false)).isEmpty();
+        assertThat(NodeUpdates.changed(image, elsewhere, known -> true))
                 .contains(new NodeCommand.RelocateNode(elsewhere));
         StorageNode other = at("127.0.0.1:1", List.of(new DataDir(new UUID(7, 7), "127.0.0.1:7")));
-        assertThat(ClusterService.changed(image, other, known -> true)).isEmpty();
+        assertThat(NodeUpdates.changed(image, other, known -> true)).isEmpty();
     }
 }
