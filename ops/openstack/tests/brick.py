@@ -5,11 +5,20 @@ import logging
 import sys
 import traceback
 from pathlib import Path
+from types import SimpleNamespace
 
 import os_brick
-from os_brick import privileged
+from castellan.common.objects.symmetric_key import SymmetricKey
+from os_brick import encryptors, privileged
+from os_brick.encryptors import luks  # noqa: F401 (compiled before a guest needs it)
 from os_brick.initiator import connector
 from oslo_config import cfg
+
+
+def call_encryptor(data, key, encryption, method, *arguments):
+    keys = SimpleNamespace(get=lambda *_: SymmetricKey("AES", 4 * len(key), bytes.fromhex(key)))
+    encryptor = encryptors.get_volume_encryptor("", {"data": data}, keys, **encryption)
+    return getattr(encryptor, method)(*arguments, **encryption)
 
 
 def serve(host, multipath):
@@ -25,6 +34,8 @@ def serve(host, multipath):
         try:
             if method == "properties":
                 result = {"value": connector.get_connector_properties("", "127.0.0.1", multipath, False, host)}
+            elif method == "encryptor":
+                result = {"value": call_encryptor(*arguments)}
             else:
                 result = {"value": getattr(nvme, method)(*arguments)}
         except Exception:  # noqa: BLE001

@@ -81,7 +81,7 @@ class Guest:
         self._outside("chroot /mnt /usr/bin/busybox --install -s /usr/bin")
         self.run("for each in passwd group; do cp /usr/share/base-passwd/$each.master /etc/$each; done")
         self.run("cat /usr/share/ca-certificates/mozilla/* >/etc/ssl/certs/ca-certificates.crt")
-        self.run("echo 127.0.0.1 localhost $(hostname) >/etc/hosts; mkdir /dev/shm")
+        self.run("echo 127.0.0.1 localhost $(hostname) >/etc/hosts; mkdir -p /dev/shm /dev/disk/by-id")
         self.run("/usr/lib/systemd/systemd-udevd --daemon --resolve-names=never >/dev/console 2>&1")
 
     def forward(self, *ports):
