@@ -22,23 +22,29 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class SectorCipher {
     private static final int SECTOR_BYTES = VolumeKey.SECTOR_BYTES;
+    private static final String TRANSFORMATION = "AES/XTS/NoPadding";
     private static final byte[] ZEROES = new byte[SECTOR_BYTES];
     private static final FastThreadLocal<Workspace> WORKSPACES =
             new FastThreadLocal<>() {
                 @Override
-                protected Workspace initialValue() throws GeneralSecurityException {
+                protected Workspace initialValue() {
                     return new Workspace();
                 }
             };
 
     private static final class Workspace {
-        private final Cipher cipher;
         private final ByteBuffer tweak = ByteBuffer.allocate(16).order(ByteOrder.LITTLE_ENDIAN);
         private final byte[] in = new byte[SECTOR_BYTES];
         private final byte[] out = new byte[SECTOR_BYTES];
+        private Cipher cipher;
 
-        Workspace() throws GeneralSecurityException {
-            cipher = Cipher.getInstance("AES/XTS/NoPadding", AmazonCorrettoCryptoProvider.INSTANCE);
+        Cipher cipherFor(int mode, SecretKeySpec key, long sector) throws GeneralSecurityException {
+            // An instance refuses its previous key and tweak, but guests rewrite sectors.
+            if (cipher == null || sector == tweak.getLong(0)) {
+                cipher = Cipher.getInstance(TRANSFORMATION, AmazonCorrettoCryptoProvider.INSTANCE);
+            }
+            cipher.init(mode, key, new IvParameterSpec(tweak.putLong(0, sector).array()));
+            return cipher;
         }
     }
 
@@ -100,8 +106,7 @@ public final class SectorCipher {
     }
 
     private byte[] convert(int mode, long sector, Workspace work) throws GeneralSecurityException {
-        work.cipher.init(mode, key, new IvParameterSpec(work.tweak.putLong(0, sector).array()));
-        work.cipher.doFinal(work.in, 0, SECTOR_BYTES, work.out);
+        work.cipherFor(mode, key, sector).doFinal(work.in, 0, SECTOR_BYTES, work.out);
         if (mode == Cipher.ENCRYPT_MODE && Arrays.equals(work.out, ZEROES)) {
             // It would read as zeroes. Only somebody who has the key can find such a sector.
             throw new MirachException(

@@ -74,6 +74,23 @@ class SectorCipherTest {
     }
 
     @Test
+    void aSectorIsWrittenAndReadInAnyOrder() {
+        // As a superblock: only its first sector has data.
+        byte[] plain = new byte[4096];
+        plain[0] = 1;
+        byte[] stored = encrypt(0, plain);
+        Random random = new Random(1);
+
+        for (int i = 0; i < 50; i++) {
+            if (random.nextBoolean()) {
+                assertThat(encrypt(0, plain)).isEqualTo(stored);
+            } else {
+                assertThat(decrypt(0, stored)).isEqualTo(plain);
+            }
+        }
+    }
+
+    @Test
     void whatWouldEncryptToZeroesIsRefused() throws Exception {
         Cipher bare =
                 Cipher.getInstance("AES/XTS/NoPadding", AmazonCorrettoCryptoProvider.INSTANCE);
