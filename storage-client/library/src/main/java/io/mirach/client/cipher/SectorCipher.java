@@ -14,6 +14,7 @@ import java.util.Arrays;
 import javax.crypto.Cipher;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 
 /**
  * AES-256-XTS (IEEE 1619) in sectors of 512 bytes, with the sector's number as the tweak. That is
@@ -36,7 +37,7 @@ public final class SectorCipher {
         private final ByteBuffer tweak = ByteBuffer.allocate(16).order(ByteOrder.LITTLE_ENDIAN);
         private final byte[] in = new byte[SECTOR_BYTES];
         private final byte[] out = new byte[SECTOR_BYTES];
-        private Cipher cipher;
+        private @Nullable Cipher cipher;
 
         Cipher cipherFor(int mode, SecretKeySpec key, long sector) throws GeneralSecurityException {
             // An instance refuses its previous key and tweak, but guests rewrite sectors.
