@@ -1,6 +1,7 @@
 package io.mirach.server.simulation;
 
 import io.mirach.admin.ScrubRequest;
+import io.mirach.raft.FileStores;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.node.SimulatedNode;
@@ -9,7 +10,6 @@ import io.mirach.server.simulation.world.SimulatedDisk;
 import io.mirach.server.simulation.world.World;
 import io.mirach.server.store.StoreTampering;
 import io.mirach.server.store.failure.DamagedBlockException;
-import io.mirach.server.store.space.FileStores;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;

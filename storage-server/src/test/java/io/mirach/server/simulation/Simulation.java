@@ -1,12 +1,12 @@
 package io.mirach.server.simulation;
 
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.raft.FileStores;
 import io.mirach.server.simulation.backup.BackupScenario;
 import io.mirach.server.simulation.backup.FailoverStories;
 import io.mirach.server.simulation.world.SimulatedFileStore;
 import io.mirach.server.simulation.world.SimulatedScheduler;
 import io.mirach.server.simulation.world.World;
-import io.mirach.server.store.space.FileStores;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,7 @@
 package io.mirach.raft.ratis.disk;
 
 import io.mirach.raft.DurableFiles;
+import io.mirach.raft.FileStores;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -170,7 +171,7 @@ public final class RecycledSegments {
 
     /** How many more there may be; what could not be deleted counts, too. */
     private int room(List<Path> offered) throws IOException {
-        long part = Files.getFileStore(folder).getTotalSpace() / PART_OF_DISK;
+        long part = FileStores.of(folder).getTotalSpace() / PART_OF_DISK;
         long present = list("*").stream().filter(file -> !offered.contains(file)).count();
         return (int) (Math.min(MAX_SEGMENTS, part / SEGMENT_BYTES) - present);
     }

@@ -2,8 +2,8 @@ package io.mirach.server.node.dir;
 
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.raft.FileStores;
 import io.mirach.server.cluster.observation.DiskReport;
-import io.mirach.server.store.space.FileStores;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.FileStore;

@@ -1,6 +1,6 @@
 package io.mirach.server.node.dir;
 
-import io.mirach.server.store.space.FileStores;
+import io.mirach.raft.FileStores;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.util.Optional;

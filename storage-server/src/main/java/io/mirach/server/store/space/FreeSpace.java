@@ -2,6 +2,7 @@ package io.mirach.server.store.space;
 
 import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.raft.FileStores;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Path;

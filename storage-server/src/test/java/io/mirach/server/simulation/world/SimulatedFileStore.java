@@ -1,6 +1,6 @@
 package io.mirach.server.simulation.world;
 
-import io.mirach.server.store.space.FileStores;
+import io.mirach.raft.FileStores;
 import java.nio.file.FileStore;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttributeView;

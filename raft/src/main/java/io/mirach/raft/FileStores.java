@@ -1,4 +1,4 @@
-package io.mirach.server.store.space;
+package io.mirach.raft;
 
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -6,11 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds the file system of a folder. The simulation replaces it, since real free space differs
  * between runs.
  */
+@NullMarked
 public final class FileStores {
     /**
      * Marks a file store that holds one data dir and nothing else, so its files need not be
