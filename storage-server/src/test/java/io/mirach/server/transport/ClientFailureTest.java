@@ -20,6 +20,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Gateway;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.ReplicaSet;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -34,6 +35,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,8 +93,15 @@ class ClientFailureTest extends ClientOnFakeCluster {
         List<PlacementGroupId> slots = new ArrayList<>(cluster.volume().slots());
         slots.set(0, new PlacementGroupId(2));
         var volumes = Map.of(FakeCluster.VOLUME_ID, cluster.volume().withSlots(slots));
-        cluster.change(old -> FakeCluster.with(old, volumes, old.access(), old.placementGroups()));
-        join(writes);
+        cluster.change(
+                old -> {
+                    // As in another pool: the new group's leader is no member of the old group.
+                    var groups = new HashMap<>(old.placementGroups());
+                    var first = groups.get(FIRST_PG).replicaSet().replicas().subList(0, 1);
+                    groups.put(FIRST_PG, groups.get(FIRST_PG).with(new ReplicaSet(9, first)));
+                    return FakeCluster.with(old, volumes, old.access(), groups);
+                });
+        assertThat(writes.get(0)).succeedsWithin(Duration.ofSeconds(30));
         assertBlocks(1);
     }
 
