@@ -39,7 +39,11 @@ final class Disks {
         this.cluster = cluster;
         this.world = cluster.world;
         this.totalBytes = world.oneOf(SimulatedDisk.SIZES);
-        FileStores.replace(path -> all.getOrDefault(path, all.get(path.getParent())));
+        FileStores.replace(this::holding);
+    }
+
+    private SimulatedDisk holding(Path path) {
+        return all.containsKey(path) ? all.get(path) : holding(path.getParent());
     }
 
     Map<Path, SimulatedDisk> add(List<Path> dirs) {
