@@ -35,6 +35,10 @@ start_vault() {
 start_cluster() { # MORE_ADDRESSES
     start_vault
     node_setting="transit: {address: '$VAULT_ADDR', token-file: $work/node.token}"$'\n'"${node_limits:-}"
+    encrypted_cluster "$1"
+}
+
+encrypted_cluster() { # MORE_ADDRESSES; Vault is running
     closed_cluster "$network" '' "$1"
     expect 'the gateway is up' holds gateways 'any(.[]; .state == "UP")'
     cli project set bank >/dev/null
