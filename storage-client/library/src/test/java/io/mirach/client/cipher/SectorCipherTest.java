@@ -91,6 +91,18 @@ class SectorCipherTest {
     }
 
     @Test
+    void aCloneWritesTheSectorThatItsParentJustWrote() {
+        byte[] plain = new byte[512];
+        plain[0] = 1;
+        SectorCipher clone = new SectorCipher(KEY.clone());
+
+        byte[] stored = encrypt(0, plain);
+
+        assertThat(taken(clone.encrypt(0, Unpooled.wrappedBuffer(plain), ByteBufAllocator.DEFAULT)))
+                .isEqualTo(stored);
+    }
+
+    @Test
     void whatWouldEncryptToZeroesIsRefused() throws Exception {
         Cipher bare =
                 Cipher.getInstance("AES/XTS/NoPadding", AmazonCorrettoCryptoProvider.INSTANCE);
