@@ -2,6 +2,7 @@ package io.mirach.nvme;
 
 import static io.mirach.nvme.HostPdus.entry;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.nbd.SparseVolume;
@@ -49,7 +50,9 @@ class EndOfIoTest {
         host.syncIo();
         assertThat(volume.newestRequester().isCancelled()).isFalse();
         (admin ? host.admin() : host.io()).close();
-        await().until(volume.newestRequester()::isCancelled);
+        assertThatNoException()
+                .as("the request is cancelled")
+                .isThrownBy(() -> await().until(volume.newestRequester()::isCancelled));
     }
 
     @Test

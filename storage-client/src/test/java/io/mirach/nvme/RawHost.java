@@ -7,6 +7,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -137,6 +138,8 @@ final class RawHost implements AutoCloseable {
     void awaitEnd() {
         try {
             assertThat(in.read()).isEqualTo(-1);
+        } catch (SocketTimeoutException e) {
+            throw new AssertionError("the target keeps the connection", e);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -2,6 +2,7 @@ package io.mirach.backup.chain;
 
 import static io.mirach.backup.chain.Source.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.mirach.backup.format.Sealed;
 import io.mirach.backup.key.KeyFiles;
@@ -129,7 +130,7 @@ class DamagedChainTest {
         }
         assertThat(store.objects).doesNotContainKey(garbage);
         store.objects.put(name, manifest);
-        source.assertRestores(3);
+        assertThatNoException().isThrownBy(() -> source.assertRestores(3));
     }
 
     @Test

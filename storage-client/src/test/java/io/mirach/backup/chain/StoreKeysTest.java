@@ -2,6 +2,7 @@ package io.mirach.backup.chain;
 
 import static io.mirach.backup.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.admin.backup.work.BackupJob;
@@ -73,6 +74,9 @@ class StoreKeysTest {
         assertThat(listed(retired).behind()).isFalse();
         assertThat(listed(retired).volume()).contains("disk");
         store.list(source.chain.names.keys()).forEach(store::delete);
+        assertThatNoException()
+                .as("a lock keeps the rewrapped key")
+                .isThrownBy(() -> StoredChain.open(store, source.chain.id(), retired));
         assertThat(StoredChain.open(store, source.chain.id(), retired).manifest(1))
                 .isEqualTo(source.kept.get(1L));
     }

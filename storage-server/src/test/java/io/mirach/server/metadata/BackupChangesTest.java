@@ -151,7 +151,9 @@ class BackupChangesTest {
         JobStep complete = new JobStep.Complete(schedule, site.begin(schedule));
         assertThat(InheritedDamage.instead(site.backups(), complete)).isEmpty();
         site.report(JobStep.ChoreDone.damage(site.chain(db).id(), Set.of(1L), Set.of(0))).orThrow();
-        site.report(InheritedDamage.instead(site.backups(), complete).orElseThrow()).orThrow();
+        var again = InheritedDamage.instead(site.backups(), complete);
+        assertThat(again).isPresent();
+        site.report(again.orElseThrow()).orThrow();
         site.settle();
 
         long attempt = site.begin(schedule);
