@@ -155,12 +155,14 @@ final class EncryptedDiskCommands {
                                     .map(device -> "This destroys all keys of " + device + ".")
                                     .orElse("This deletes the key file of " + disk + ".")
                             + plan.owner().map(owner -> " " + owner.described() + ".").orElse("");
-            if (!isRemoved(machine, plan)) {
+            Optional<String> doubt = doubt(machine, plan);
+            if (doubt.isPresent()) {
                 if (plan.listed()) {
                     throw new MirachException(
                                     ErrorCode.CONFLICT,
                                     disk
-                                            + " is in /etc/fstab, and no cluster confirms that it was removed")
+                                            + " is in /etc/fstab, and no cluster confirms that it was removed: "
+                                            + doubt.get())
                             .withRemedy(
                                     "start the node. To give up the whole node, use 'mirach reset node'");
                 }
@@ -174,7 +176,7 @@ final class EncryptedDiskCommands {
             } else if (!yes) {
                 machine.confirm(warning, "erase");
                 // The answer may have taken hours.
-                if (!isRemoved(machine, plan)) {
+                if (doubt(machine, plan).isPresent()) {
                     throw new MirachException(
                                     ErrorCode.CONFLICT,
                                     "the cluster no longer confirms that " + disk + " was removed")
@@ -192,7 +194,8 @@ final class EncryptedDiskCommands {
                                                     + "; its device is missing, so the recovery key still opens it")));
         }
 
-        private static boolean isRemoved(Machine machine, EncryptedDisks.Erasure plan) {
+        /** Empty if the cluster confirms the removal. */
+        private static Optional<String> doubt(Machine machine, EncryptedDisks.Erasure plan) {
             NodeView node;
             DiskEncryptionView view;
             try {
@@ -200,9 +203,11 @@ final class EncryptedDiskCommands {
                 node = own.node();
                 view = DiskEncryptionCalls.show(own);
             } catch (MirachException noAnswer) {
-                return false;
+                return Optional.of(noAnswer.getMessage());
             }
-            return isRemoved(plan, node.name(), node.clusterId(), view.disks()) && !view.inDoubt();
+            return isRemoved(plan, node.name(), node.clusterId(), view.disks()) && !view.inDoubt()
+                    ? Optional.empty()
+                    : Optional.of("this node's cluster cannot tell");
         }
 
         /** False if this cluster cannot tell. Fails if it has the disk. */
