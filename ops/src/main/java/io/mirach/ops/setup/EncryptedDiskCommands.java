@@ -203,7 +203,7 @@ final class EncryptedDiskCommands {
                 node = own.node();
                 view = DiskEncryptionCalls.show(own);
             } catch (MirachException noAnswer) {
-                return Optional.of(noAnswer.getMessage());
+                return Optional.of(noAnswer.toString());
             }
             return isRemoved(plan, node.name(), node.clusterId(), view.disks()) && !view.inDoubt()
                     ? Optional.empty()
