@@ -3,8 +3,10 @@ package io.mirach.ops.disk;
 import io.mirach.server.node.dir.DirEncryption;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -113,8 +115,8 @@ public record PreparedDevices(NodeHost host) {
      * @return false if Mirach has mounted no device there
      */
     public boolean release(Path point) throws IOException, InterruptedException {
-        if (recorded().contains(point) && Mount.isActiveAt(point)) {
-            host.run("umount", point.toString());
+        if (recorded().contains(point)) {
+            unmount(point);
         }
         boolean known = unlist(point);
         Optional<LuksDisk> luks = encryptedAt(point);
@@ -122,6 +124,23 @@ public record PreparedDevices(NodeHost host) {
             luks.get().close();
         }
         return known;
+    }
+
+    /**
+     * A mount namespace that was made meanwhile has a copy of the mount, which keeps the device
+     * busy. Linux drops the copies when their mount point is replaced.
+     */
+    private void unmount(Path point) throws IOException, InterruptedException {
+        if (Mount.isActiveAt(point)) {
+            host.run("umount", point.toString());
+        }
+        Path replacement = Path.of(point + ".new");
+        NodeHost.createDirectory(replacement);
+        try {
+            Files.move(replacement, point, StandardCopyOption.ATOMIC_MOVE);
+        } catch (FileSystemException notEmptyOrImmutable) {
+            Files.delete(replacement);
+        }
     }
 
     /**

@@ -65,6 +65,11 @@ class DiskPreparationIT {
                 String.valueOf(device));
     }
 
+    /** Also in the mount namespaces that other processes have made meanwhile. */
+    private void unmount(Path point) throws Exception {
+        sh("umount %1$s && rmdir %1$s && mkdir -m 755 %1$s".formatted(point));
+    }
+
     private Path newDevice(String size) throws Exception {
         Path made =
                 Path.of(
@@ -207,7 +212,9 @@ class DiskPreparationIT {
     @Test
     void fstabMountsEachDiskByUuidAndToleratesAMissingOne() throws Exception {
         List<Path> dirs = prepare(newDevice("320M"), device);
-        sh(AS_NODE + "touch srv/mirach/disk-2/block && umount srv/mirach/disk-?");
+        sh(AS_NODE + "touch srv/mirach/disk-2/block");
+        unmount(dirs.get(0));
+        unmount(dirs.get(1));
         sh("wipefs -af " + devices.get(1));
 
         sh("grep ^UUID= etc/fstab >added && BLKID_FILE=/dev/null mount --all --fstab added");
@@ -241,7 +248,7 @@ class DiskPreparationIT {
         String fstab = Files.readString(host.file(Mount.FSTAB));
 
         assertThat(prepare(device)).containsExactly(dir);
-        sh("umount $dev");
+        unmount(dir);
         assertThat(prepare(device)).containsExactly(dir);
 
         assertThat(dir.resolve("block")).hasContent("data");
@@ -306,7 +313,7 @@ class DiskPreparationIT {
     void wipeFormatsADeviceWithContentUnlessItIsInUse() throws Exception {
         sh("mkfs.ext4 -q $dev && mount -r $dev mnt");
         assertThatThrownBy(() -> wiping(device)).hasMessageContaining("mounted at");
-        sh("umount mnt");
+        unmount(root.resolve("mnt"));
 
         DiskPreparation plan = wiping(device);
         Path dir = plan.prepare(warnings::add, QUIET).get(0);
@@ -396,6 +403,20 @@ class DiskPreparationIT {
 
         assertThat(prepared.erase(dir)).contains(device);
         assertThat(host.file(Mount.FSTAB)).hasContent(FSTAB);
+        assertThat(DiskPreparation.describeDevice(host, device)).endsWith("is blank and unused");
+    }
+
+    @Test
+    void aDiskIsErasedThoughAnotherMountNamespaceHasCopiedItsMount() throws Exception {
+        Path dir = prepare(device).get(0);
+        Process other = new ProcessBuilder("unshare", "-m", "sh", "-c", "echo; read _").start();
+        try {
+            assertThat(other.getInputStream().read()).isEqualTo('\n');
+
+            assertThat(new PreparedDevices(host).erase(dir)).contains(device);
+        } finally {
+            other.destroy();
+        }
         assertThat(DiskPreparation.describeDevice(host, device)).endsWith("is blank and unused");
     }
 }

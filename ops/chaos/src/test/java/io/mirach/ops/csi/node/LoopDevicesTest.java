@@ -107,13 +107,13 @@ class LoopDevicesTest {
         Program.run("mkfs.ext4", "-q", "-E", "nodiscard", device());
         zeroFirstBlocks(1);
         mount(true);
-        Program.run("umount", point.toString());
+        unmount();
         assertThat(mark.isSet()).isFalse();
 
         // The plug-in was killed between mkfs and mount.
         mark.set();
         mount(true);
-        Program.run("umount", point.toString());
+        unmount();
         zeroFirstBlocks(1024);
         assertThatThrownBy(() -> mount(true)).hasMessageContaining("not formatted again");
     }
@@ -139,12 +139,19 @@ class LoopDevicesTest {
         attach();
         mount(false);
         Files.writeString(point.resolve("file"), "kept");
-        Program.run("umount", point.toString());
+        unmount();
     }
 
     private void mount(boolean used) throws IOException, InterruptedException {
         Access access = new Access(false, VolumeCapability.Mode.SINGLE_NODE_WRITER, "", List.of());
         disk.mount(point, access, NAMESPACE, used);
+    }
+
+    /** Also in the mount namespaces that other processes have made meanwhile. */
+    private void unmount() throws IOException, InterruptedException {
+        Program.run("umount", point.toString());
+        Files.delete(point);
+        Files.createDirectory(point);
     }
 
     private String device() {
