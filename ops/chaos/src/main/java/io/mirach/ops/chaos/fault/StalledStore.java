@@ -99,11 +99,12 @@ final class StalledStore implements Fault {
                 throw new PromiseBrokenException(found.get(0).what());
             }
         } catch (ShellException e) {
-            // One that is out of memory answers nothing any more, and ends soon.
-            if (follower.awaitEnd(END_LIMIT).isPresent()) {
-                throw new PromiseBrokenException("its store stalled, and " + follower.end());
-            }
-            throw e;
+            // One that is out of memory only collects garbage, for minutes or until it ends.
+            throw new PromiseBrokenException(
+                    "its store stalled, and "
+                            + (follower.awaitEnd(END_LIMIT).isPresent()
+                                    ? follower.end()
+                                    : follower.name() + " stands still: " + e.getMessage()));
         }
     }
 }
