@@ -32,6 +32,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -232,6 +233,19 @@ public final class RecoveryAdmin {
                 .toList();
     }
 
+    /** Also those that the map does not know as members. */
+    private List<RemainingReplica> left(ClusterImage image, PlacementGroup group, Set<UUID> dirs) {
+        return dirs.stream()
+                .flatMap(
+                        dir ->
+                                image
+                                        .nodeOfDataDir(dir)
+                                        .map(node -> new Replica(node.name(), dir))
+                                        .stream())
+                .map(replica -> left(image, group, replica))
+                .toList();
+    }
+
     private RemainingReplica left(ClusterImage image, PlacementGroup group, Replica replica) {
         UUID raftGroup = group.holdingRaftGroup();
         // A node that came back with other data dirs is not the one it was.
@@ -351,19 +365,11 @@ public final class RecoveryAdmin {
             return refuse(ErrorCode.CONFLICT, name + " is being created", "mirach pg ls");
         }
         if (creating || group.state() == PlacementGroup.State.ACTIVE) {
-            Set<UUID> voters = voters(group, left);
-            // Also those that the map does not know as members.
+            // A voter that has left the map may know a newer configuration than the members.
+            List<RemainingReplica> named = left(image, group, voters(group, left));
+            Set<UUID> voters = voters(group, Stream.concat(left.stream(), named.stream()).toList());
             List<RemainingReplica> present =
-                    voters.stream()
-                            .flatMap(
-                                    dir ->
-                                            image
-                                                    .nodeOfDataDir(dir)
-                                                    .map(node -> new Replica(node.name(), dir))
-                                                    .stream())
-                            .map(voter -> left(image, group, voter))
-                            .filter(RemainingReplica::votes)
-                            .toList();
+                    left(image, group, voters).stream().filter(RemainingReplica::votes).toList();
             if (RemainingReplica.canElect(present, voters.size())) {
                 return refuse(
                         ErrorCode.CONFLICT,

@@ -6,6 +6,8 @@ import io.mirach.admin.RecoveryView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
@@ -37,6 +39,12 @@ class RecoveryAdminTest {
     private final ClusterImage image = state.image().orElseThrow();
     private final NodeObservations seen = new NodeObservations(() -> 1, () -> 3);
     private PlacementGroup group = image.placementGroups().get(new PlacementGroupId(1));
+    private Set<UUID> voters = dirs(1, 2, 3, 4, 5);
+    private long configurationIndex;
+
+    private static Set<UUID> dirs(int... nodes) {
+        return IntStream.of(nodes).mapToObj(MetaFixtures::dir).collect(Collectors.toSet());
+    }
 
     private void heard(int node, long applied, boolean mixed) {
         heard(node, applied, mixed, report -> report);
@@ -67,8 +75,6 @@ class RecoveryAdminTest {
             UnaryOperator<NodeHeartbeat.ReplicaReport> change) {
         UUID dir = MetaFixtures.dir(node);
         LogPosition at = new LogPosition(1, applied);
-        Set<UUID> voters =
-                IntStream.rangeClosed(1, 5).mapToObj(MetaFixtures::dir).collect(Collectors.toSet());
         ReplicaStatus status =
                 new ReplicaStatus(
                         GROUP,
@@ -82,7 +88,7 @@ class RecoveryAdminTest {
                         0,
                         List.of(),
                         new Members(voters, Set.of(), false),
-                        0);
+                        configurationIndex);
         NodeHeartbeat.Backfill copy =
                 new NodeHeartbeat.Backfill(
                         dir, GROUP, 0, 0, 0, 0, Optional.of(mixed), Optional.empty());
@@ -164,5 +170,24 @@ class RecoveryAdminTest {
         assertThat(view().refusal()).isEmpty();
         heard(3, 100, false);
         assertThat(view().refusal().orElseThrow().detail()).contains("has a quorum");
+    }
+
+    @Test
+    void aReplicaThatHasLeftTheMapMayKnowTheNewestVoters() {
+        List<Replica> moved =
+                IntStream.of(1, 2, 4)
+                        .mapToObj(node -> new Replica("node-" + node, MetaFixtures.dir(node)))
+                        .toList();
+        group = group.with(new ReplicaSet(2, moved));
+        voters = dirs(1, 2, 3);
+        logEnds(1, 100, false, 1, 100);
+        logEnds(3, 100, false, 1, 109);
+        assertThat(view().refusal().orElseThrow().detail()).contains("has a quorum");
+
+        voters = dirs(1, 2, 3, 4);
+        configurationIndex = 110;
+        logEnds(3, 100, false, 1, 110);
+        assertThat(view().refusal()).isEmpty();
+        assertThat(view().survivor()).contains("node-1");
     }
 }
