@@ -428,9 +428,10 @@ public final class RecoveryAdmin {
         return Optional.of(new RecoveryView.Refusal(code.name(), detail, remedy));
     }
 
-    /** As the replica with the newest configuration says; else those of the map. */
+    /** As the newest configuration among those that can still vote says; else those of the map. */
     private static Set<UUID> voters(PlacementGroup group, List<RemainingReplica> left) {
         return left.stream()
+                .filter(RemainingReplica::votes)
                 .flatMap(l -> l.report().stream())
                 .map(NodeHeartbeat.ReplicaReport::status)
                 .filter(status -> !status.members().voters().isEmpty())

@@ -20,6 +20,7 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.move.SlotMoves;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,7 +38,8 @@ class RecoveryAdminTest {
             MetaFixtures.after(
                     MetaFixtures.form(), new GroupCommand.ActivateGroup(new PlacementGroupId(1)));
     private final ClusterImage image = state.image().orElseThrow();
-    private final NodeObservations seen = new NodeObservations(() -> 1, () -> 3);
+    private long nanos = 1;
+    private final NodeObservations seen = new NodeObservations(() -> nanos, () -> 3);
     private PlacementGroup group = image.placementGroups().get(new PlacementGroupId(1));
     private Set<UUID> voters = dirs(1, 2, 3, 4, 5);
     private long configurationIndex;
@@ -189,5 +191,18 @@ class RecoveryAdminTest {
         logEnds(3, 100, false, 1, 110);
         assertThat(view().refusal()).isEmpty();
         assertThat(view().survivor()).contains("node-1");
+    }
+
+    @Test
+    void votersThatOnlyADeadLeaderKnewDoNotCount() {
+        voters = dirs(1, 3, 4);
+        configurationIndex = 110;
+        logEnds(3, 100, false, 1, 110);
+        nanos += Duration.ofHours(1).toNanos();
+
+        voters = dirs(1, 2, 3);
+        configurationIndex = 90;
+        IntStream.of(1, 2).forEach(node -> logEnds(node, 100, false, 1, 100));
+        assertThat(view().refusal()).get().asString().contains("has a quorum: 2 of 3");
     }
 }
