@@ -230,10 +230,15 @@ final class VolumeCalls {
                         result.completeExceptionally(e);
                     }
                 }
-                case STALE_MAP, UNKNOWN_LAYER -> {
-                    map.refresh();
-                    againIn(map.image().version() != used.version() ? 0 : pauseNanos());
-                    rounds++;
+                case STALE_MAP, UNKNOWN_LAYER -> againWithNewMap(used);
+                case NO_SUCH_VOLUME -> {
+                    // A recovery ends attachments, but a snapshot stays open until the map drops
+                    // it. The recovered group may lack the volume until that is opened again.
+                    if (life.epoch().isEmpty()) {
+                        againWithNewMap(used);
+                    } else {
+                        result.completeExceptionally(e);
+                    }
                 }
                 case CHECKSUM_MISMATCH -> {
                     LOG.warn("{}: {}", life.name(), e.getMessage());
@@ -249,6 +254,12 @@ final class VolumeCalls {
                 }
                 default -> result.completeExceptionally(e);
             }
+        }
+
+        private void againWithNewMap(ClusterImage used) {
+            map.refresh();
+            againIn(map.image().version() != used.version() ? 0 : pauseNanos());
+            rounds++;
         }
 
         private long pauseNanos() {

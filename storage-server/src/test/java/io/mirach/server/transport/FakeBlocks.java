@@ -160,7 +160,7 @@ final class FakeBlocks {
 
     synchronized ReadReply read(ReadRequest request) {
         lastReadWasStrict = request.strict();
-        check(request.epoch().orElseThrow(), request.layer());
+        request.epoch().ifPresent(epoch -> check(epoch, request.layer()));
         long[] present = new long[(request.blockCount() + 63) / 64];
         List<Integer> crcs = new ArrayList<>();
         ByteBuf data = Unpooled.buffer();
