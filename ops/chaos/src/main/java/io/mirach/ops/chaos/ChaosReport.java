@@ -3,6 +3,7 @@ package io.mirach.ops.chaos;
 import io.mirach.ops.chaos.history.Violation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,20 +34,18 @@ record ChaosReport(
      * Of one fault.
      *
      * @param pauses the longest write of each time, the shortest first
+     * @param longestResumption from the end of a strike until the whole workload is served again
      */
-    record Strikes(List<Duration> pauses) {
+    record Strikes(List<Duration> pauses, Duration longestResumption) {
         Strikes {
             pauses = pauses.stream().sorted().toList();
         }
 
-        static Strikes of(Duration pause) {
-            return new Strikes(List.of(pause));
-        }
-
-        Strikes and(Duration pause) {
+        Strikes and(Strikes later) {
             List<Duration> all = new ArrayList<>(pauses);
-            all.add(pause);
-            return new Strikes(all);
+            all.addAll(later.pauses);
+            return new Strikes(
+                    all, Collections.max(List.of(longestResumption, later.longestResumption)));
         }
 
         int count() {

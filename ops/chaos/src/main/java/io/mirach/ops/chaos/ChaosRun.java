@@ -328,9 +328,11 @@ final class ChaosRun {
             history.takeLongestWriteNanos();
             striking = Optional.of(fault);
             String what = fault.strike(scene);
+            long struckNanos = clock.nanoTime();
             scene.workload().setCalm(false);
             scene.cluster().awaitServing();
             scene.workload().confirmAll();
+            Duration resumption = Duration.ofNanos(clock.nanoTime() - struckNanos);
             long readNanos = history.longestReadNanos();
             Duration pause = Duration.ofNanos(history.takeLongestWriteNanos());
             Duration wait = Duration.ofNanos(Math.max(readNanos, pause.toNanos()));
@@ -351,7 +353,7 @@ final class ChaosRun {
             if (found.isEmpty() && fault.mayLoseReplicas()) {
                 scene.cluster().awaitWhole();
             }
-            strikes.merge(fault.name(), Strikes.of(pause), (known, one) -> known.and(pause));
+            strikes.merge(fault.name(), new Strikes(List.of(pause), resumption), Strikes::and);
             tell(what + ", longest write " + pause.toMillis() + " ms, " + counts());
             found.addAll(history.violations());
             found.addAll(newlyLost(scene.cluster()));

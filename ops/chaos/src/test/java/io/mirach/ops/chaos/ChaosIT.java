@@ -31,7 +31,9 @@ class ChaosIT {
     private static final String FAULTS =
             "kill-leader,stop-leader,isolate-leader,cut-raft,take-over,migrate,share,"
                     + "client-link-down,hung-reads";
-    private static final String DISKS = "log-sync-error,store-read-error,power-loss-all,flip-log";
+    private static final String ONE_DISK = "log-sync-error,store-read-error,flip-log";
+    private static final String ALL_DISKS = "power-loss-all";
+    private static final String DISKS = ONE_DISK + "," + ALL_DISKS;
 
     private static final int FURTHER_FAULTS = 3;
     // Only ops/testing/check-release has the nodes, or the time, for these.
@@ -104,9 +106,12 @@ class ChaosIT {
         check(report, List.of());
         checkNotIdle(report);
         assertThat(report.strikes()).hasSize(5 + FURTHER_FAULTS);
-        assertThat(DISKS.split(","))
+        assertThat(ONE_DISK.split(","))
                 .extracting(fault -> report.strikes().get(fault).longestPause())
                 .allMatch(pause -> pause.compareTo(LONGEST_PAUSE) < 0);
+        // From when the nodes answer: how long three JVMs take to start depends on the other tests.
+        // ops/testing/check-release limits the whole pause.
+        assertThat(report.strikes().get(ALL_DISKS).longestResumption()).isLessThan(LONGEST_PAUSE);
     }
 
     @Test
