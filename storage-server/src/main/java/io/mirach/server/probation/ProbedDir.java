@@ -118,6 +118,11 @@ final class ProbedDir {
                 || (last.filter(Answer::doubted).isPresent() && silence.isEmpty());
     }
 
+    /** Also while it serves out a term: among three nodes there is no other to compare with. */
+    boolean canWitness(long nowNanos) {
+        return verdict(nowNanos).stream().allMatch(held -> held.rank().isBetterThan(Rank.SLOW));
+    }
+
     private static boolean isWithin(OptionalLong atNanos, long spanNanos, long nowNanos) {
         return atNanos.isPresent() && nowNanos - atNanos.getAsLong() < spanNanos;
     }

@@ -144,7 +144,7 @@ final class Prober {
         List<ProbedDir> watched = new ArrayList<>(doubted);
         if (!doubted.isEmpty()) {
             peersOf(doubted.get(0)).stream()
-                    .filter(dir -> !doubted.contains(dir) && dir.verdict(now).isEmpty())
+                    .filter(dir -> !doubted.contains(dir) && dir.canWitness(now))
                     .limit(WITNESSES)
                     .forEach(watched::add);
         }

@@ -240,6 +240,21 @@ class ProberTest {
         assertThat(rank()).isEqualTo(Rank.RETURNING);
     }
 
+    /** Only large probes show such a link, and among three nodes each has one to compare with. */
+    @Test
+    void aSlowLinkIsFoundWhileAnotherNodeServesOutItsTerm() {
+        for (int soundSeconds : List.of(40, 10)) {
+            cluster.wire = (from, to, network, bytes) -> from == 1 || to == 1 ? LOST : QUICK_MS;
+            cluster.pass(6);
+            heal();
+            cluster.pass(soundSeconds);
+        }
+        fault((from, to, network, bytes) -> QUICK_MS + 8 * bytes / 2e4);
+
+        assertThat(cluster.within(25, now -> now.causes(0).contains(Cause.SLOW_ANSWERS))).isTrue();
+        assertThat(cluster.causes(1)).containsExactly(Cause.WAS_SILENT);
+    }
+
     private Rank rank() {
         return Ranks.of(cluster.nodes.get(0).findings()).of(new UUID(0, 0), Optional.empty());
     }
