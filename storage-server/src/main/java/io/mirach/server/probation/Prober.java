@@ -6,6 +6,7 @@ import io.mirach.server.probation.ProbePath.Network;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -145,6 +146,8 @@ final class Prober {
         if (!doubted.isEmpty()) {
             peersOf(doubted.get(0)).stream()
                     .filter(dir -> !doubted.contains(dir) && dir.canWitness(now))
+                    // One that has restarted gives no samples for a while.
+                    .sorted(Comparator.comparing(dir -> dir.verdict(now).isPresent()))
                     .limit(WITNESSES)
                     .forEach(watched::add);
         }
