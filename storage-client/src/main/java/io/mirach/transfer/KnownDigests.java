@@ -66,7 +66,9 @@ final class KnownDigests {
      *
      * @param err is warned of another one that is not
      */
-    void record(SnapshotView snapshot, ContentDigest digest, PrintWriter err) {
+    void record(SnapshotView snapshot, ContentDigest digest, PrintWriter err)
+            throws InterruptedException {
+        connection.requireNoRecovery();
         AdminClient admin = connection.chosen().admin();
         SnapshotName name = new SnapshotName(connection.chosen().name(), snapshot.name());
         try {

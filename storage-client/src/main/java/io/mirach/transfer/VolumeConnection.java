@@ -10,6 +10,8 @@ import io.mirach.client.OpenSnapshot;
 import io.mirach.client.VolumeIo;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Attachment;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroup;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
@@ -39,6 +41,7 @@ public final class VolumeConnection implements AutoCloseable {
     private final ChosenVolume chosen;
     private final MirachClient client;
     private final VolumeIo volume;
+    private final ClusterImage atStart;
     private final Supplier<CompletableFuture<Void>> giveBack;
     private final List<OpenSnapshot> beside = new ArrayList<>();
 
@@ -57,6 +60,7 @@ public final class VolumeConnection implements AutoCloseable {
             V opened = get(coming);
             client = connecting.join();
             volume = opened;
+            atStart = client.image();
             giveBack = () -> closing.apply(opened);
         } catch (MirachException e) {
             close(connecting);
@@ -153,6 +157,24 @@ public final class VolumeConnection implements AutoCloseable {
         OpenSnapshot snapshot = get(open(client, chosen.id(), which));
         beside.add(snapshot);
         return snapshot;
+    }
+
+    /**
+     * Fails with CONFLICT if what was read may be partly from before a recovery, and partly from
+     * after it. A recovery ends attachments, but a snapshot stays open. All groups count, since its
+     * blocks may have moved meanwhile.
+     */
+    void requireNoRecovery() throws InterruptedException {
+        ClusterImage now = get(client.recentImage(MapScope.TOPOLOGY));
+        for (PlacementGroup was : atStart.placementGroups().values()) {
+            PlacementGroup group = now.placementGroups().get(was.id());
+            if (group != null && !group.raftGroupId().equals(was.raftGroupId())) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                was.id() + " was recovered while the snapshot was being read")
+                        .withRemedy("export it again, in full");
+            }
+        }
     }
 
     EventLoops loops() {

@@ -118,19 +118,19 @@ public final class VolumeExport {
         VolumeIo volume = connection.volume();
         // As of now: it may be made larger meanwhile.
         long sizeBytes = volume.sizeBytes();
-        String remark;
         if (chosen == ImageFormat.RAW) {
             target.expect(sizeBytes);
             RawExport.write(
                     volume, sizeBytes, target.image(), supervisor.meter("exported", sizeBytes));
-            remark = target.finish(sizeBytes);
         } else if (chosen == ImageFormat.BACKUP) {
             sizeBytes = writeBackup(connection, target.channel());
-            remark = target.finish(0);
         } else {
             writeByQemu(connection, target.file(), chosen);
-            remark = target.finish(0);
         }
+        if (snapshot.isPresent()) {
+            connection.requireNoRecovery();
+        }
+        String remark = target.finish(chosen == ImageFormat.RAW ? sizeBytes : 0);
         return "exported " + name + " to " + file + ", " + WrittenSize.format(sizeBytes) + remark;
     }
 

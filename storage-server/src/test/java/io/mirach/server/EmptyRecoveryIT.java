@@ -5,26 +5,41 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.PgView;
 import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.VolumeView;
 import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
+import io.mirach.model.Snapshot;
+import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreMemory;
+import io.mirach.transfer.Supervisor;
+import io.mirach.transfer.VolumeExport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,6 +51,7 @@ class EmptyRecoveryIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final int EXTENT_BYTES = 1 << 20;
     private static final int EXTENTS = 16;
+    private static final SnapshotName SNAPSHOT = new SnapshotName("vm1", "s1");
 
     @TempDir Path folder;
     private InProcessCluster cluster;
@@ -55,6 +71,9 @@ class EmptyRecoveryIT {
                             Unpooled.wrappedBuffer(new byte[] {7}, new byte[4095]))
                     .get(60, TimeUnit.SECONDS);
         }
+        cluster.admin().createSnapshot("vm1", new CreateSnapshotRequest(SNAPSHOT.name()));
+        await().atMost(SOON)
+                .until(() -> cluster.admin().snapshot(SNAPSHOT).state() != Snapshot.State.SEALING);
         group = cluster.admin().placementGroups().get(1);
         for (int i = 0; i < cluster.size(); i++) {
             cluster.stop(i);
@@ -105,12 +124,89 @@ class EmptyRecoveryIT {
         return cluster.admin().volumes().stream().filter(v -> v.name().equals(name)).findFirst();
     }
 
+    private void awaitRecoverable() {
+        await().atMost(SOON)
+                .ignoreExceptions()
+                .until(() -> cluster.admin().emptyRecovery(group.id()).refusal().isEmpty());
+    }
+
+    /** Returns once the export has opened the snapshot. */
+    private Future<String> beginExport(String file) throws InterruptedException {
+        CountDownLatch begun = new CountDownLatch(1);
+        VolumeExport export =
+                new VolumeExport(
+                        new VolumeExport.Order(
+                                SNAPSHOT.toString(),
+                                folder.resolve(file).toString(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                false,
+                                false),
+                        cluster::admin,
+                        new Onlooker(begun));
+        FutureTask<String> result = new FutureTask<>(() -> export.run(false));
+        new Thread(result, "export").start();
+        assertThat(begun.await(60, TimeUnit.SECONDS)).isTrue();
+        return result;
+    }
+
+    private record Onlooker(CountDownLatch begun) implements Supervisor {
+        @Override
+        public PrintWriter err() {
+            return new PrintWriter(Writer.nullWriter());
+        }
+
+        @Override
+        public void tell(String line) {}
+
+        @Override
+        public LongConsumer meter(String what, long totalBytes) {
+            begun.countDown();
+            return doneBytes -> {};
+        }
+
+        @Override
+        public <T> T watch(
+                Supplier<T> look, Predicate<T> done, Function<T, String> wording, Duration limit) {
+            return await().atMost(limit).until(look::get, done);
+        }
+
+        @Override
+        public void leaves(String what) {}
+
+        @Override
+        public boolean ending() {
+            return false;
+        }
+    }
+
+    /** It may have read some of the group's blocks before, and the others as zeroes. */
+    @Test
+    void anExportThatSpansItFailsAndLeavesNoDigest() throws Exception {
+        AdminClient admin = cluster.admin();
+        awaitRecoverable();
+        List<Future<String>> exports = List.of(beginExport("s1.raw"), beginExport("s1.mbk"));
+
+        admin.recover(group.id(), new RecoverRequest(Optional.empty(), true, true));
+
+        for (Future<String> export : exports) {
+            assertThatThrownBy(() -> export.get(60, TimeUnit.SECONDS))
+                    .cause()
+                    .hasMessageContaining("was recovered")
+                    .isInstanceOfSatisfying(
+                            MirachException.class,
+                            e -> assertThat(e.code()).isEqualTo(ErrorCode.CONFLICT));
+        }
+        assertThat(folder).isDirectoryNotContaining("glob:**s1.*");
+        assertThat(admin.snapshot(SNAPSHOT).digest()).isEmpty();
+        beginExport("s1.mbk").get(60, TimeUnit.SECONDS);
+        assertThat(admin.snapshot(SNAPSHOT).digestConfirmed()).isTrue();
+    }
+
     @Test
     void itBeginsAnewAndNothingWaitsForIt() throws Exception {
         AdminClient admin = cluster.admin();
-        await().atMost(SOON)
-                .ignoreExceptions()
-                .until(() -> admin.emptyRecovery(group.id()).refusal().isEmpty());
+        awaitRecoverable();
         assertThat(admin.emptyRecovery(group.id()).volumes()).containsExactly("vm1");
         assertThatThrownBy(
                         () -> admin.recover(group.id(), new RecoverRequest(Optional.empty(), true)))
