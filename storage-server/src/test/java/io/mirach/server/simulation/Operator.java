@@ -44,6 +44,7 @@ import java.util.stream.Stream;
  * it.
  */
 final class Operator {
+    private static final String SECOND_POOL = "second";
     private static final int LARGEST_GROUP = 5;
     private static final long ABANDONED_AFTER_MS = 60_000;
 
@@ -144,9 +145,19 @@ final class Operator {
                         api.pools()
                                 .create(
                                         new CreatePoolRequest(
-                                                "second",
+                                                SECOND_POOL,
                                                 world.oneOf(List.of(3, LARGEST_GROUP)),
                                                 groups(world.random().nextInt(1, 3)))));
+    }
+
+    boolean hasSecondPool() {
+        return Layout.of(cluster.map()).pool(SECOND_POOL).isPresent();
+    }
+
+    /** Returns whether it is gone. */
+    boolean removePool() {
+        cluster.order("remove a pool", api -> api.pools().remove(SECOND_POOL));
+        return !hasSecondPool();
     }
 
     private static PoolSettings groups(int count) {

@@ -141,6 +141,10 @@ final class Scenario {
         if (cluster.hasTenants && world.chance(0.5)) {
             new Alerting(cluster, this::awaitRest).run(operator);
         }
+        // In a storm it nearly always has volumes, and its removal is refused.
+        if (operator.hasSecondPool()) {
+            awaitRestAfter(operator::removePool);
+        }
         cluster.nodes.forEach(SimulatedNode::crash);
     }
 
