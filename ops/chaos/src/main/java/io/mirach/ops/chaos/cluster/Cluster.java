@@ -452,7 +452,7 @@ public final class Cluster implements AutoCloseable {
         await(what, LIMIT, condition, sight);
     }
 
-    void await(String what, Duration limit, Condition condition, Supplier<String> sight)
+    public void await(String what, Duration limit, Condition condition, Supplier<String> sight)
             throws InterruptedException {
         long begun = clock.nanoTime();
         Optional<MirachException> last = Optional.empty();

@@ -31,6 +31,7 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
     private static final Duration LASTS_AT_LEAST = Duration.ofSeconds(12);
     // Until then a node is neither suspected nor compared with. Its clock is this machine's.
     private static final long YOUNG_MS = 35_000;
+    private static final Duration BEYOND_LONGEST_TERM = Duration.ofMinutes(16);
 
     enum Trouble {
         NO_CLIENT_NETWORK,
@@ -105,6 +106,7 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
     public String strike(Scene scene) throws InterruptedException {
         Cluster cluster = scene.cluster();
         awaitGrownUp(cluster);
+        awaitEndOfEarlierTerms(cluster);
         cluster.awaitWhole();
         ClusterNode node = cluster.someLeader(scene.random());
         AdminClient witness =
@@ -144,6 +146,24 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
                     node.name() + " to be old enough for probation",
                     () -> System.currentTimeMillis() - itself.node().startedAtMs() >= YOUNG_MS);
         }
+    }
+
+    /**
+     * One other node may still be on probation. With two, the limits in docs/faults.md apply: the
+     * victim leads everything and counts as busy, and its successors stand last in elections.
+     */
+    private static void awaitEndOfEarlierTerms(Cluster cluster) throws InterruptedException {
+        cluster.await(
+                "all probations but one to end",
+                BEYOND_LONGEST_TERM,
+                () -> probations(cluster).size() <= 1,
+                () -> probations(cluster).toString());
+    }
+
+    private static List<StatusView.Reason> probations(Cluster cluster) {
+        return cluster.admin().status().reasons().stream()
+                .filter(reason -> Set.of("NODE_SUSPECT", "DISK_SLOW").contains(reason.code()))
+                .toList();
     }
 
     private void begin(Cluster cluster, ClusterNode node) {
