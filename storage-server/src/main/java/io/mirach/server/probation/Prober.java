@@ -146,8 +146,10 @@ final class Prober {
         if (!doubted.isEmpty()) {
             peersOf(doubted.get(0)).stream()
                     .filter(dir -> !doubted.contains(dir) && dir.canWitness(now))
-                    // One that has restarted gives no samples for a while.
-                    .sorted(Comparator.comparing(dir -> dir.verdict(now).isPresent()))
+                    // One that is busy, or has just restarted, gives no samples.
+                    .sorted(
+                            Comparator.comparing((ProbedDir dir) -> isExcused(dir, now))
+                                    .thenComparing(dir -> dir.verdict(now).isPresent()))
                     .limit(WITNESSES)
                     .forEach(watched::add);
         }

@@ -255,6 +255,26 @@ class ProberTest {
         assertThat(cluster.causes(1)).containsExactly(Cause.WAS_SILENT);
     }
 
+    /** Their probes give no samples yet, so the suspect has to be compared with the others. */
+    @Test
+    void aSlowLinkIsProbedBesideNodesThatHaveNotJustRestarted() {
+        cluster = new ProbingNodes(seed, 5, false);
+        cluster.pass(20);
+        fault((from, to, network, bytes) -> 50);
+        cluster.nodes.get(1).restart();
+        cluster.nodes.get(2).restart();
+        cluster.pass(5);
+        int[] probes = new int[5];
+        cluster.wire =
+                (from, to, network, bytes) -> {
+                    probes[to] += from == 4 ? 1 : 0;
+                    return from == 0 || to == 0 ? 50 : QUICK_MS;
+                };
+        cluster.pass(10);
+
+        assertThat(probes[3]).isGreaterThan(probes[0] / 2);
+    }
+
     private Rank rank() {
         return Ranks.of(cluster.nodes.get(0).findings()).of(new UUID(0, 0), Optional.empty());
     }

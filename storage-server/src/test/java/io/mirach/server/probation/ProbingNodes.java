@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** Three nodes with one data dir each, which probe each other on virtual time. */
+/** Nodes with one data dir each, which probe each other on virtual time. */
 final class ProbingNodes {
     static final double LOST = -1;
 
@@ -36,7 +36,7 @@ final class ProbingNodes {
         boolean older;
         boolean maintained;
 
-        Node(int number, boolean zoned) {
+        Node(int number, int count, boolean zoned) {
             this.number = number;
             this.prober =
                     new Prober(
@@ -52,7 +52,7 @@ final class ProbingNodes {
                             () -> bytesPerSecond,
                             name -> nodes.get(Integer.parseInt(name)).maintained);
             prober.aimAt(
-                    IntStream.range(0, 3)
+                    IntStream.range(0, count)
                             .filter(other -> other != number)
                             .mapToObj(
                                     other ->
@@ -109,8 +109,12 @@ final class ProbingNodes {
     private long order;
 
     ProbingNodes(long seed, boolean zoned) {
+        this(seed, 3, zoned);
+    }
+
+    ProbingNodes(long seed, int count, boolean zoned) {
         this.random = new Random(seed);
-        IntStream.range(0, 3).forEach(number -> nodes.add(new Node(number, zoned)));
+        IntStream.range(0, count).forEach(number -> nodes.add(new Node(number, count, zoned)));
     }
 
     private void after(double millis, Runnable task) {
