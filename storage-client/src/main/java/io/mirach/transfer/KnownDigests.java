@@ -45,8 +45,11 @@ final class KnownDigests {
                 connection.volume(), confirmed().max(Comparator.comparing(SnapshotView::id)));
     }
 
+    /** Listed anew: a recovery before the connection was made has voided those seen earlier. */
     private Stream<SnapshotView> confirmed() {
-        return connection.chosen().snapshots().stream().filter(SnapshotView::digestConfirmed);
+        ChosenVolume chosen = connection.chosen();
+        return chosen.admin().snapshots(chosen.name()).stream()
+                .filter(SnapshotView::digestConfirmed);
     }
 
     private ContentDigest workOut(VolumeIo version, Optional<SnapshotView> near)

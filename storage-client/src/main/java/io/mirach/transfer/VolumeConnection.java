@@ -166,12 +166,16 @@ public final class VolumeConnection implements AutoCloseable {
      */
     void requireNoRecovery() throws InterruptedException {
         ClusterImage now = get(client.recentImage(MapScope.TOPOLOGY));
-        for (PlacementGroup was : atStart.placementGroups().values()) {
-            PlacementGroup group = now.placementGroups().get(was.id());
-            if (group != null && !group.raftGroupId().equals(was.raftGroupId())) {
+        for (PlacementGroup group : now.placementGroups().values()) {
+            PlacementGroup was = atStart.placementGroups().get(group.id());
+            boolean recovered =
+                    was == null
+                            ? group.recovery().isPresent()
+                            : !group.raftGroupId().equals(was.raftGroupId());
+            if (recovered) {
                 throw new MirachException(
                                 ErrorCode.CONFLICT,
-                                was.id() + " was recovered while the snapshot was being read")
+                                group.id() + " was recovered while the snapshot was being read")
                         .withRemedy("export it again, in full");
             }
         }

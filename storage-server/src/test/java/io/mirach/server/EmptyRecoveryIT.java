@@ -9,6 +9,7 @@ import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.PgView;
 import io.mirach.admin.RecoverRequest;
+import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
 import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
@@ -19,6 +20,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreMemory;
+import io.mirach.transfer.PausedTransfer;
 import io.mirach.transfer.Supervisor;
 import io.mirach.transfer.VolumeExport;
 import io.netty.buffer.ByteBuf;
@@ -56,6 +58,7 @@ class EmptyRecoveryIT {
     @TempDir Path folder;
     private InProcessCluster cluster;
     private PgView group;
+    private String lostDigest;
 
     @BeforeEach
     void loseAGroup() throws Exception {
@@ -74,6 +77,7 @@ class EmptyRecoveryIT {
         cluster.admin().createSnapshot("vm1", new CreateSnapshotRequest(SNAPSHOT.name()));
         await().atMost(SOON)
                 .until(() -> cluster.admin().snapshot(SNAPSHOT).state() != Snapshot.State.SEALING);
+        lostDigest = exportedDigest("before.mbk");
         group = cluster.admin().placementGroups().get(1);
         for (int i = 0; i < cluster.size(); i++) {
             cluster.stop(i);
@@ -150,6 +154,13 @@ class EmptyRecoveryIT {
         return result;
     }
 
+    private String exportedDigest(String file) throws Exception {
+        beginExport(file).get(60, TimeUnit.SECONDS);
+        SnapshotView snapshot = cluster.admin().snapshot(SNAPSHOT);
+        assertThat(snapshot.digestConfirmed()).isTrue();
+        return snapshot.digest().orElseThrow();
+    }
+
     private record Onlooker(CountDownLatch begun) implements Supervisor {
         @Override
         public PrintWriter err() {
@@ -199,8 +210,18 @@ class EmptyRecoveryIT {
         }
         assertThat(folder).isDirectoryNotContaining("glob:**s1.*");
         assertThat(admin.snapshot(SNAPSHOT).digest()).isEmpty();
-        beginExport("s1.mbk").get(60, TimeUnit.SECONDS);
-        assertThat(admin.snapshot(SNAPSHOT).digestConfirmed()).isTrue();
+        assertThat(exportedDigest("s1.mbk")).isNotEqualTo(lostDigest);
+    }
+
+    /** Otherwise an increment would name a base that the snapshot no longer holds. */
+    @Test
+    void aTransferThatConnectsAfterItIgnoresTheDigestsThatItSawBefore() throws Exception {
+        awaitRecoverable();
+        PausedTransfer transfer = new PausedTransfer(cluster.admin(), SNAPSHOT);
+
+        cluster.admin().recover(group.id(), new RecoverRequest(Optional.empty(), true, true));
+
+        assertThat(transfer.digest()).isNotEqualTo(lostDigest).isEqualTo(exportedDigest("s1.mbk"));
     }
 
     @Test
