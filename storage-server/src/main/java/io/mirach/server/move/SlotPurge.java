@@ -26,6 +26,7 @@ final class SlotPurge implements MoveJob.Work {
     private final MoveJob job;
     private final List<SlotCommand.Extent> found = new ArrayList<>();
     private int blocks;
+    private boolean foundAny;
 
     SlotPurge(MoveJob job) {
         this.job = job;
@@ -33,6 +34,16 @@ final class SlotPurge implements MoveJob.Work {
 
     @Override
     public Stage run() {
+        // Behind a pass, a shrink may put markers over the blocks that are yet to be deleted.
+        boolean again = true;
+        while (again) {
+            again = pass();
+        }
+        return Stage.DONE;
+    }
+
+    /** Returns whether it has deleted something. If not, it ends the purge. */
+    private boolean pass() {
         MoveJob.await(job.group.readable(false, 0, 0));
         GroupTables tables = job.group.machine().tables();
         VolumeId root = job.task.root();
@@ -40,18 +51,21 @@ final class SlotPurge implements MoveJob.Work {
         if (volume == null
                 || volume.slots().version() != job.task.move()
                 || !volume.slots().purges()) {
-            return Stage.DONE;
+            return false;
         }
         long unserved = ~tables.servedIn(root);
+        foundAny = false;
         for (VolumeId member : tables.descent(root)) {
             for (LayerId layer : tables.layersOf(member)) {
                 purge(layer, volume.blocksPerExtent(), unserved);
             }
         }
-        if (!found.isEmpty() || volume.slots().phase() == Phase.PURGING) {
+        if (!found.isEmpty()) {
+            flush(false);
+        } else if (!foundAny && volume.slots().phase() == Phase.PURGING) {
             flush(true);
         }
-        return Stage.DONE;
+        return foundAny;
     }
 
     private void purge(LayerId layer, int blocksPerExtent, long slotBits) {
@@ -70,6 +84,7 @@ final class SlotPurge implements MoveJob.Work {
                                         record.present().cardinality()
                                                 + record.zero().cardinality();
                                 if (held > 0) {
+                                    foundAny = true;
                                     found.add(new SlotCommand.Extent(layer, extent));
                                     blocks += Math.max(held, LoggedStripe.BLOCKS);
                                 }

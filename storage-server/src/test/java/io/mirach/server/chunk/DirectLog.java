@@ -32,6 +32,7 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
     private final LogFolder files;
     private final List<Proposal> held = new ArrayList<>();
     private boolean holding;
+    private ByteBuf overtaking;
     private RuntimeException refusal;
     private RefusedException readRefusal;
     private long nextIndex;
@@ -70,6 +71,11 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
         applied.complete(null);
     }
 
+    /** Has a command applied just before the next one that is proposed. */
+    void overtakeWith(ByteBuf command) {
+        overtaking = command;
+    }
+
     void refuse(RuntimeException e) {
         refusal = e;
     }
@@ -85,6 +91,10 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
 
     @Override
     public synchronized CompletableFuture<ChunkReply> propose(ByteBuf command) {
+        if (overtaking != null) {
+            apply(overtaking, new CompletableFuture<>());
+            overtaking = null;
+        }
         CompletableFuture<ChunkReply> reply = new CompletableFuture<>();
         if (refusal != null) {
             command.release();
