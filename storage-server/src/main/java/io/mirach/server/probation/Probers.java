@@ -42,12 +42,12 @@ final class Probers {
                         image.placementGroups().values().stream().map(PlacementGroup::replicaSet))
                 .map(ReplicaSet::replicas)
                 .forEach(replicas -> note(replicas, sharers));
-        List<Target> targets = new ArrayList<>();
+        List<Target> near = new ArrayList<>();
         for (StorageNode node : image.nodes().values()) {
             for (DataDir dir : node.dataDirs()) {
                 NavigableSet<String> nodes = sharers.get(dir.id());
-                if (nodes != null && following(node.name(), nodes).anyMatch(prober::equals)) {
-                    targets.add(
+                if (nodes != null && nodes.contains(prober) && !node.name().equals(prober)) {
+                    near.add(
                             new Target(
                                     dir.id(),
                                     node.name(),
@@ -57,8 +57,27 @@ final class Probers {
                 }
             }
         }
-        targets.sort(Comparator.comparing(Target::node).thenComparing(Target::dataDir));
-        return targets;
+        near.sort(Comparator.comparing(Target::node).thenComparing(Target::dataDir));
+        List<Target> targets =
+                near.stream()
+                        .filter(
+                                each ->
+                                        following(each.node(), sharers.get(each.dataDir()))
+                                                .anyMatch(prober::equals))
+                        .toList();
+        return withWitness(targets, near);
+    }
+
+    /** A node is judged by comparison with another. With few groups, a prober may lack one. */
+    private static List<Target> withWitness(List<Target> targets, List<Target> near) {
+        if (targets.stream().map(Target::node).distinct().count() != 1) {
+            return targets;
+        }
+        String only = targets.get(0).node();
+        return Stream.concat(
+                        targets.stream(),
+                        near.stream().filter(each -> !each.node().equals(only)).limit(1))
+                .toList();
     }
 
     private static void note(List<Replica> replicas, Map<UUID, NavigableSet<String>> sharers) {

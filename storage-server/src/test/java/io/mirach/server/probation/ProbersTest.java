@@ -6,6 +6,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.server.placement.SimulatedCluster;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -32,6 +33,28 @@ class ProbersTest {
             assertThat(Probers.targetsOf(node, image).stream().map(Probers.Target::node).distinct())
                     .hasSizeGreaterThan(1)
                     .doesNotContain(node);
+        }
+    }
+
+    @Test
+    void withFewGroupsNoProberIsLeftWithOneNode() {
+        for (int nodes = 4; nodes <= 9; nodes++) {
+            for (int groups = 1; groups <= 6; groups++) {
+                SimulatedCluster cluster = new SimulatedCluster(1);
+                for (int node = 0; node < nodes; node++) {
+                    cluster.add("", "", "default", 1L << 40);
+                }
+                cluster.form(Optional.of(groups));
+                ClusterImage image = cluster.image();
+
+                for (String node : image.nodes().keySet()) {
+                    assertThat(Probers.targetsOf(node, image))
+                            .extracting(Probers.Target::node)
+                            .as("%s of %d nodes, with %d groups", node, nodes, groups)
+                            .doesNotContain(node)
+                            .matches(targets -> targets.stream().distinct().count() != 1);
+                }
+            }
         }
     }
 }
