@@ -289,13 +289,15 @@ final class Guest {
                                         >= attachedNanos;
         List<UUID> before = raftGroups();
         ByteBuf data = await(open.read(offset(first), count * Block.BYTES), isGone);
+        // A part of a read that spans a recovery may have been answered before the loss.
+        boolean mayBeOld = !raftGroups().equals(before);
         List<Integer> written = new ArrayList<>();
         checkBlocks(
                 data,
                 open,
                 first,
                 (block, value) -> {
-                    model.of(volume).readSnapshot(open.id(), block, value);
+                    model.of(volume).readSnapshot(open.id(), block, value, mayBeOld);
                     if (value != BlockHistory.ZEROES) {
                         written.add(block);
                     }

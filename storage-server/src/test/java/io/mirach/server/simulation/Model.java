@@ -104,14 +104,14 @@ final class Model {
                             && volume.history(block).isExcused(cut.from, cut.until));
         }
 
-        private void read(int block, long value) {
+        private void read(int block, long value, boolean mayBeOld) {
             tally.read(
                     isExcused(block)
                             && !seenSinceLoss.containsKey(block)
                             && volume.wasWritten(block));
             check(block, value);
             if (lostUntil.containsKey(block)) {
-                long first = seenSinceLoss.computeIfAbsent(block, any -> value);
+                long first = mayBeOld ? value : seenSinceLoss.computeIfAbsent(block, any -> value);
                 world.check(
                         first == value,
                         () ->
@@ -213,8 +213,8 @@ final class Model {
             return missed;
         }
 
-        void readSnapshot(long id, int block, long value) {
-            snapshot(id).read(block, value);
+        void readSnapshot(long id, int block, long value, boolean mayBeOld) {
+            snapshot(id).read(block, value, mayBeOld);
         }
 
         BlockHistory.Write write(Epoch epoch, int block, long value) {
