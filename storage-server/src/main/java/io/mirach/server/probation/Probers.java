@@ -1,5 +1,7 @@
 package io.mirach.server.probation;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroup;
@@ -58,13 +60,13 @@ final class Probers {
             }
         }
         near.sort(Comparator.comparing(Target::node).thenComparing(Target::dataDir));
-        List<Target> targets =
-                near.stream()
-                        .filter(
-                                each ->
-                                        following(each.node(), sharers.get(each.dataDir()))
-                                                .anyMatch(prober::equals))
-                        .toList();
+        List<Target> targets = new ArrayList<>();
+        for (Target each : near) {
+            NavigableSet<String> nodes = requireNonNull(sharers.get(each.dataDir()));
+            if (following(each.node(), nodes).anyMatch(prober::equals)) {
+                targets.add(each);
+            }
+        }
         return withWitness(targets, near);
     }
 
