@@ -68,6 +68,11 @@ public record MoveAdmin(
         ClusterImage image = space.image();
         Pool to = pools.require(image, request.pool());
         List<Volume> family = SlotMoves.family(image, volume.id());
+        // A new leader waits for its nodes before it knows the space.
+        if (family.isEmpty()) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_VOLUME, "volume " + named.name() + " was deleted meanwhile");
+        }
         long bytes = 0;
         Optional<PoolChange> running = leader.state().moves().poolChangeOf(image, volume);
         if (running.isPresent()) {
