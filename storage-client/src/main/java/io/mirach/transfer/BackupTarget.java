@@ -14,6 +14,7 @@ import io.mirach.model.SnapshotName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -71,7 +72,7 @@ final class BackupTarget {
             throws IOException, InterruptedException {
         ContentDigest digest = ContentDigest.ofNothing();
         BackupImport.apply(stream, connection.volume(), digest, progress);
-        takeSnapshot(stream.header().snapshot(), connection.volume(), digest);
+        takeSnapshot(stream.header().snapshot(), connection, digest);
     }
 
     /** Applies an increment, if the volume holds what it was made from. */
@@ -81,9 +82,9 @@ final class BackupTarget {
         ContentDigest digest;
         try (VolumeConnection connection = attached()) {
             digest = new KnownDigests(connection, progress).ofHead();
-            apply(stream, connection.volume(), digest);
+            apply(stream, connection, digest);
             if (connection.volume().sizeBytes() == header.sizeBytes()) {
-                finish(header, connection.volume(), digest);
+                finish(header, connection, digest);
                 return;
             }
         }
@@ -102,7 +103,7 @@ final class BackupTarget {
                         new MirachException(
                                 ErrorCode.CONFLICT, "somebody else has written to the volume"));
             }
-            finish(header, connection.volume(), digest);
+            finish(header, connection, digest);
         }
     }
 
@@ -110,25 +111,26 @@ final class BackupTarget {
         return VolumeConnection.attached(chosen, Attachment.Mode.READ_WRITE);
     }
 
-    private void apply(BackupStream.Reader stream, VolumeIo head, ContentDigest digest)
+    private void apply(
+            BackupStream.Reader stream, VolumeConnection connection, ContentDigest digest)
             throws InterruptedException {
         BackupHeader header = stream.header();
         BackupHeader.Base base = header.base().orElseThrow();
         checkBase(header, base, digest);
         if (chosen.find(base.snapshot()).isEmpty()) {
             // The way back, if this breaks off.
-            takeSnapshot(base.snapshot(), head, digest);
+            takeSnapshot(base.snapshot(), connection, digest);
         }
         supervisor.leaves(halfDone() + ": " + goBack(header));
         try {
-            grow(head, header.sizeBytes());
-            BackupImport.apply(stream, head, digest, progress);
+            grow(connection.volume(), header.sizeBytes());
+            BackupImport.apply(stream, connection.volume(), digest, progress);
         } catch (MirachException | IOException e) {
             throw halfDone(header, e);
         }
     }
 
-    private void finish(BackupHeader header, VolumeIo head, ContentDigest digest)
+    private void finish(BackupHeader header, VolumeConnection connection, ContentDigest digest)
             throws InterruptedException {
         supervisor.leaves("volume " + volume + " is up to date, but may have no snapshot of that");
         String base = header.base().orElseThrow().snapshot();
@@ -137,7 +139,7 @@ final class BackupTarget {
             if (chosen.find(base).isEmpty()) {
                 admin.deleteSnapshot(new SnapshotName(volume, base));
             }
-            takeSnapshot(header.snapshot(), head, digest);
+            takeSnapshot(header.snapshot(), connection, digest);
         }
         supervisor.leaves("");
     }
@@ -214,7 +216,7 @@ final class BackupTarget {
         return "mirach snapshot rollback " + volume + "@" + base + ", then import again";
     }
 
-    private void takeSnapshot(String snapshot, VolumeIo head, ContentDigest digest)
+    private void takeSnapshot(String snapshot, VolumeConnection connection, ContentDigest digest)
             throws InterruptedException {
         SnapshotName name = new SnapshotName(volume, snapshot);
         SnapshotView taken = admin.createSnapshot(volume, new CreateSnapshotRequest(name.name()));
@@ -232,7 +234,17 @@ final class BackupTarget {
                     "snapshot " + name + " was not ready in " + SNAPSHOT_LIMIT.toSeconds() + " s");
         }
         // Fails if the attachment was taken away: then the snapshot may hold what others wrote.
-        VolumeConnection.get(head.read(0, Block.BYTES)).release();
-        admin.recordDigest(name, digest.toString());
+        VolumeConnection.get(connection.volume().read(0, Block.BYTES)).release();
+        try {
+            connection.recordDigest(name, digest);
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.CONFLICT) {
+                throw e;
+            }
+            // The attachment outlived the writes, so the recovery came later or hit other volumes.
+            PrintWriter err = supervisor.err();
+            err.println("warning: a recovery ran meanwhile, and may have changed " + name);
+            err.flush();
+        }
     }
 }

@@ -71,11 +71,10 @@ final class KnownDigests {
      */
     void record(SnapshotView snapshot, ContentDigest digest, PrintWriter err)
             throws InterruptedException {
-        connection.requireNoRecovery();
         AdminClient admin = connection.chosen().admin();
         SnapshotName name = new SnapshotName(connection.chosen().name(), snapshot.name());
         try {
-            admin.recordDigest(name, digest.toString());
+            connection.recordDigest(name, digest);
         } catch (MirachException e) {
             // Below level 4 a wrong digest cannot be replaced. Nothing here rests on it.
             if (e.code() != ErrorCode.CHECKSUM_MISMATCH || admin.snapshot(name).digestConfirmed()) {

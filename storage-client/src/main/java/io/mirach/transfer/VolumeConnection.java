@@ -21,6 +21,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.MapScope;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +45,8 @@ public final class VolumeConnection implements AutoCloseable {
     private final ClusterImage atStart;
     private final Supplier<CompletableFuture<Void>> giveBack;
     private final List<OpenSnapshot> beside = new ArrayList<>();
+    // Also set by the map's thread, since the group may be gone again at the end.
+    private volatile Optional<String> recovered = Optional.empty();
 
     private interface Opening<V extends VolumeIo> {
         CompletableFuture<V> by(MirachClient client);
@@ -61,6 +64,7 @@ public final class VolumeConnection implements AutoCloseable {
             client = connecting.join();
             volume = opened;
             atStart = client.image();
+            client.onImage(this::noteRecovery);
             giveBack = () -> closing.apply(opened);
         } catch (MirachException e) {
             close(connecting);
@@ -165,18 +169,52 @@ public final class VolumeConnection implements AutoCloseable {
      * blocks may have moved meanwhile.
      */
     void requireNoRecovery() throws InterruptedException {
+        imageWithoutRecovery();
+    }
+
+    /** Fails as {@link #requireNoRecovery} does, also if a recovery overtakes the request. */
+    void recordDigest(SnapshotName snapshot, ContentDigest digest) throws InterruptedException {
+        String raftGroups = imageWithoutRecovery().raftGroupsFingerprint();
+        while (true) {
+            try {
+                chosen.admin().recordDigest(snapshot, digest.toString(), raftGroups);
+                return;
+            } catch (MirachException e) {
+                if (e.code() != ErrorCode.CONFLICT) {
+                    throw e;
+                }
+                // A group that was only added or removed changes no snapshot.
+                String refused = raftGroups;
+                raftGroups = imageWithoutRecovery().raftGroupsFingerprint();
+                if (raftGroups.equals(refused)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private ClusterImage imageWithoutRecovery() throws InterruptedException {
         ClusterImage now = get(client.recentImage(MapScope.TOPOLOGY));
+        noteRecovery(now);
+        if (recovered.isPresent()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            recovered.get() + " was recovered while the snapshot was being read")
+                    .withRemedy("export it again, in full");
+        }
+        return now;
+    }
+
+    private void noteRecovery(ClusterImage now) {
+        if (!now.metaGroupId().equals(atStart.metaGroupId())) {
+            recovered = Optional.of("the metadata group");
+        }
         for (PlacementGroup group : now.placementGroups().values()) {
             PlacementGroup was = atStart.placementGroups().get(group.id());
-            boolean recovered =
-                    was == null
-                            ? group.recovery().isPresent()
-                            : !group.raftGroupId().equals(was.raftGroupId());
-            if (recovered) {
-                throw new MirachException(
-                                ErrorCode.CONFLICT,
-                                group.id() + " was recovered while the snapshot was being read")
-                        .withRemedy("export it again, in full");
+            if (was == null
+                    ? group.recovery().isPresent()
+                    : !group.raftGroupId().equals(was.raftGroupId())) {
+                recovered = Optional.of(group.id().toString());
             }
         }
     }

@@ -11,6 +11,10 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.move.MoveClient;
+import io.mirach.admin.pool.CreatePoolRequest;
+import io.mirach.admin.pool.PoolClient;
+import io.mirach.admin.pool.PoolSettings;
 import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
 import io.mirach.model.Snapshot;
@@ -54,6 +58,13 @@ class EmptyRecoveryIT {
     private static final int EXTENT_BYTES = 1 << 20;
     private static final int EXTENTS = 16;
     private static final SnapshotName SNAPSHOT = new SnapshotName("vm1", "s1");
+    private static final PoolSettings ONE_GROUP =
+            new PoolSettings(
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.of(1),
+                    Optional.empty());
 
     @TempDir Path folder;
     private InProcessCluster cluster;
@@ -78,7 +89,11 @@ class EmptyRecoveryIT {
         await().atMost(SOON)
                 .until(() -> cluster.admin().snapshot(SNAPSHOT).state() != Snapshot.State.SEALING);
         lostDigest = exportedDigest("before.mbk");
-        group = cluster.admin().placementGroups().get(1);
+        lose(cluster.admin().placementGroups().get(1));
+    }
+
+    private void lose(PgView lost) throws IOException {
+        group = lost;
         for (int i = 0; i < cluster.size(); i++) {
             cluster.stop(i);
         }
@@ -197,6 +212,7 @@ class EmptyRecoveryIT {
         AdminClient admin = cluster.admin();
         awaitRecoverable();
         List<Future<String>> exports = List.of(beginExport("s1.raw"), beginExport("s1.mbk"));
+        String raftGroups = cluster.client("reader").image().raftGroupsFingerprint();
 
         admin.recover(group.id(), new RecoverRequest(Optional.empty(), true, true));
 
@@ -209,6 +225,11 @@ class EmptyRecoveryIT {
                             e -> assertThat(e.code()).isEqualTo(ErrorCode.CONFLICT));
         }
         assertThat(folder).isDirectoryNotContaining("glob:**s1.*");
+        // As from an export that had read all, and whose request was held up until now.
+        assertThatThrownBy(() -> admin.recordDigest(SNAPSHOT, lostDigest, raftGroups))
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CONFLICT));
         assertThat(admin.snapshot(SNAPSHOT).digest()).isEmpty();
         assertThat(exportedDigest("s1.mbk")).isNotEqualTo(lostDigest);
     }
@@ -222,6 +243,38 @@ class EmptyRecoveryIT {
         cluster.admin().recover(group.id(), new RecoverRequest(Optional.empty(), true, true));
 
         assertThat(transfer.digest()).isNotEqualTo(lostDigest).isEqualTo(exportedDigest("s1.mbk"));
+    }
+
+    @Test
+    void anExportAlsoFailsIfTheGroupHasLeftTheMapByItsEnd() throws Exception {
+        recover();
+        new PoolClient(cluster.admin()).create(new CreatePoolRequest("old", 3, ONE_GROUP));
+        cluster.awaitHealthy();
+        lose(ofPool("old").orElseThrow());
+        awaitRecoverable();
+        PausedTransfer transfer = new PausedTransfer(cluster.admin(), SNAPSHOT);
+
+        assertThatThrownBy(() -> transfer.span(() -> recoverAndRemove("old")))
+                .hasMessageContaining("pg" + group.id() + " was recovered");
+    }
+
+    private void recover() {
+        awaitRecoverable();
+        cluster.admin().recover(group.id(), new RecoverRequest(Optional.empty(), true, true));
+        cluster.awaitHealthy();
+    }
+
+    private void recoverAndRemove(String pool) {
+        recover();
+        cluster.admin().discardReplaced(group.id());
+        new MoveClient(cluster.admin()).removePool(pool);
+        await().atMost(SOON).until(() -> ofPool(pool).isEmpty());
+    }
+
+    private Optional<PgView> ofPool(String pool) {
+        return cluster.admin().placementGroups().stream()
+                .filter(each -> each.pool().equals(Optional.of(pool)))
+                .findFirst();
     }
 
     @Test

@@ -15,6 +15,14 @@ public final class PausedTransfer {
         snapshot = chosen.require(name.name());
     }
 
+    /** Connects, lets that happen, and then checks as an export does at its end. */
+    public void span(Runnable meanwhile) throws InterruptedException {
+        try (VolumeConnection connection = VolumeConnection.ofSnapshot(chosen, snapshot)) {
+            meanwhile.run();
+            connection.requireNoRecovery();
+        }
+    }
+
     /** Connects, and returns the digest that an increment from the snapshot would name. */
     public String digest() throws IOException, InterruptedException {
         try (VolumeConnection connection = VolumeConnection.ofSnapshot(chosen, snapshot)) {

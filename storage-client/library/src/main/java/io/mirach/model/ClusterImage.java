@@ -1,6 +1,7 @@
 package io.mirach.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -340,5 +341,15 @@ public record ClusterImage(
         return replicaSets()
                 .flatMap(set -> set.holders().stream())
                 .collect(Collectors.toMap(Replica::node, replica -> 1, Integer::sum));
+    }
+
+    /** Stands for the ids of all Raft groups. So it changes with every recovery. */
+    public String raftGroupsFingerprint() {
+        String ids =
+                placementGroups.values().stream()
+                        .map(group -> group.raftGroupId().toString())
+                        .sorted()
+                        .collect(Collectors.joining("", metaGroupId.toString(), ""));
+        return UUID.nameUUIDFromBytes(ids.getBytes(StandardCharsets.US_ASCII)).toString();
     }
 }

@@ -109,6 +109,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a recovery withdraws a waiting promotion, and standbys keep own tags. */
     public static final int TRACKED_STANDBYS = 6;
 
+    /** From this level on a digest is refused if a recovery has overtaken it. */
+    public static final int GUARDED_DIGESTS = 6;
+
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
 

@@ -87,13 +87,17 @@ final class SnapshotRoutes {
         routes.post(Routes.SNAPSHOT_DIGEST, Permission.CHANGE_VOLUMES)
                 .named("recordSnapshotDigest", "Record the digest of a snapshot's content")
                 .details("With `If-Match` it is confirmed, and replaces one that is not.")
+                .takes(Parameter.RAFT_GROUPS)
                 .body(RecordDigestRequest.class)
                 .answers(
                         SnapshotView.class,
                         (admin, request, body) ->
                                 admin.snapshotAdmin()
                                         .recordDigest(
-                                                snapshotName(request), IfMatch.of(request), body));
+                                                snapshotName(request),
+                                                IfMatch.of(request),
+                                                body,
+                                                Query.of(request).text(Parameter.RAFT_GROUPS)));
         routes.delete(Routes.SNAPSHOT, Permission.CHANGE_VOLUMES)
                 .named("deleteSnapshot", "Delete a snapshot")
                 .takes(Parameter.DEFERRED)

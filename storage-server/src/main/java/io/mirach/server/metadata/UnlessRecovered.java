@@ -2,7 +2,9 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.PlacementGroup;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +16,18 @@ import java.util.UUID;
  * replaced one of them, because the survivor may lack those entries.
  */
 public record UnlessRecovered(List<UUID> raftGroups, MetaCommand change) implements MetaCommand {
+    /** Relies on all groups. Fails with CONFLICT unless they still have that fingerprint. */
+    public static UnlessRecovered since(
+            String fingerprint, ClusterImage image, MetaCommand change) {
+        if (!image.raftGroupsFingerprint().equals(fingerprint)) {
+            throw new MirachException(
+                    ErrorCode.CONFLICT, "a group was recovered, added or removed meanwhile");
+        }
+        return new UnlessRecovered(
+                image.placementGroups().values().stream().map(PlacementGroup::raftGroupId).toList(),
+                change);
+    }
+
     @Override
     public int level() {
         return Math.max(ClusterLevel.RECOVERY_GUARD, change.level());

@@ -112,6 +112,30 @@ class RecoveryChangesTest {
         apply(new SnapshotCommand.RecordDigest(volume, snapshot, "now")).orThrow();
     }
 
+    @Test
+    void aDigestThatARecoveryOvertakesInTheLogIsRefused() {
+        VolumeId volume = new VolumeId(1);
+        apply(MetaFixtures.create("vm1")).orThrow();
+        apply(new VolumeCommand.VolumeOpened(volume)).orThrow();
+        apply(new SnapshotCommand.CreateSnapshot(volume, "monday", 0, false)).orThrow();
+        long snapshot = onlySnapshot(volume).id();
+        apply(new SnapshotCommand.LayerSealed(volume, snapshot)).orThrow();
+        MetaCommand digest = new SnapshotCommand.ConfirmDigest(volume, snapshot, "read");
+        MetaCommand late = asOfNow(digest);
+
+        apply(recover(BEFORE, FIRST, NEXT)).orThrow();
+
+        assertThat(apply(late).code()).isEqualTo(ErrorCode.CONFLICT);
+        assertThat(onlySnapshot(volume).digest()).isEmpty();
+        apply(asOfNow(digest)).orThrow();
+        assertThat(onlySnapshot(volume).digest()).contains("read");
+    }
+
+    private MetaCommand asOfNow(MetaCommand change) {
+        ClusterImage image = state.image().orElseThrow();
+        return UnlessRecovered.since(image.raftGroupsFingerprint(), image, change);
+    }
+
     private Snapshot onlySnapshot(VolumeId volume) {
         return state.image().orElseThrow().volumes().get(volume).snapshots().get(0);
     }

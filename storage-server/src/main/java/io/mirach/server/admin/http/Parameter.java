@@ -48,6 +48,8 @@ public enum Parameter {
     PROJECT(Type.TEXT, 0),
     /** Words that must all occur, in any case. */
     Q(Type.TEXT, 0),
+    /** Only if the ids of all Raft groups still have this fingerprint; else CONFLICT. */
+    RAFT_GROUPS(Type.TEXT, ClusterLevel.GUARDED_DIGESTS),
     /** Only what was refused. */
     REFUSED(Type.BOOLEAN, 0),
     /** Reverse the order. */

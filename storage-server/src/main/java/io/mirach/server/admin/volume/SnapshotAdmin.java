@@ -31,6 +31,7 @@ import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.SnapshotCommand;
+import io.mirach.server.metadata.UnlessRecovered;
 import io.mirach.server.time.AgreedTime;
 import io.mirach.server.time.ClusterClock;
 import java.time.Duration;
@@ -198,20 +199,32 @@ public final class SnapshotAdmin {
                 !volume.exists());
     }
 
+    /**
+     * @param raftGroups their fingerprint when the snapshot was read; a recovery may change it
+     */
     public SnapshotView recordDigest(
-            SnapshotName name, IfMatch guard, RecordDigestRequest request) {
+            SnapshotName name,
+            IfMatch guard,
+            RecordDigestRequest request,
+            Optional<String> raftGroups) {
         ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name.volume());
         Snapshot snapshot = requireReady(volume, name, guard);
-        if (!guard.ids().isEmpty() && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
-            leader.change(
-                    new SnapshotCommand.ConfirmDigest(
-                            volume.id(), snapshot.id(), request.digest()));
-            return view(image, volume, snapshot.withConfirmedDigest(request.digest()));
-        }
+        String digest = request.digest();
+        boolean confirms =
+                !guard.ids().isEmpty() && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY;
+        MetaCommand command =
+                confirms
+                        ? new SnapshotCommand.ConfirmDigest(volume.id(), snapshot.id(), digest)
+                        : new SnapshotCommand.RecordDigest(volume.id(), snapshot.id(), digest);
         leader.change(
-                new SnapshotCommand.RecordDigest(volume.id(), snapshot.id(), request.digest()));
-        return view(image, volume, snapshot.withDigest(request.digest()));
+                raftGroups.isPresent()
+                        ? UnlessRecovered.since(raftGroups.get(), image, command)
+                        : command);
+        return view(
+                image,
+                volume,
+                confirms ? snapshot.withConfirmedDigest(digest) : snapshot.withDigest(digest));
     }
 
     /** Returns once it can be read; if that takes long, the answer says SEALING. */
