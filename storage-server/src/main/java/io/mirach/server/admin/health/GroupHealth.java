@@ -75,9 +75,7 @@ final class GroupHealth {
     }
 
     void judge(List<PgView> all, List<NodeSummary> nodes) {
-        judgeServing(
-                all.stream().filter(pg -> !seen.changesLeader(pg.raftGroupId())).toList(),
-                PgView.Condition.UNSERVED);
+        judgeServing(all.stream().filter(this::staysUnled).toList(), PgView.Condition.UNSERVED);
         judgeServing(all, PgView.Condition.CREATING);
         all.forEach(this::judgeRecovery);
         all.forEach(this::judgeScrub);
@@ -98,6 +96,11 @@ final class GroupHealth {
             byNode.getOrDefault(node.name(), Map.of())
                     .forEach((code, replicas) -> judgeReplicas(code, replicas, node));
         }
+    }
+
+    /** The leader is looked up last: it may have been heard since the view was made. */
+    private boolean staysUnled(PgView pg) {
+        return !seen.changesLeader(pg.raftGroupId()) && seen.leader(pg.raftGroupId()).isEmpty();
     }
 
     /** It is told until somebody says that what is left of before may go. */

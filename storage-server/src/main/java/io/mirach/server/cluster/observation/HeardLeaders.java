@@ -18,6 +18,8 @@ final class HeardLeaders {
     // Of the last leader, or else of the first replica that was heard.
     private final Map<UUID, Long> terms = new HashMap<>();
     private final Map<UUID, Long> electionNanos = new HashMap<>();
+    // How often the last leader has said since that it follows in its own term.
+    private final Map<UUID, Integer> stepDowns = new HashMap<>();
 
     void clear() {
         leaders.clear();
@@ -25,6 +27,7 @@ final class HeardLeaders {
         neverLed.clear();
         terms.clear();
         electionNanos.clear();
+        stepDowns.clear();
     }
 
     void heard(NodeHeartbeat.ReplicaReport report, long nowNanos) {
@@ -35,12 +38,15 @@ final class HeardLeaders {
             neverLed.remove(group);
             terms.put(group, status.term());
             electionNanos.remove(group);
+            stepDowns.remove(group);
             long since = sinceNanos(group, report.dataDir()).orElse(nowNanos);
             leaders.put(group, new Led(report.dataDir(), since));
         } else if (status.term() > terms.computeIfAbsent(group, id -> status.term())
                 // A new meta leader may hear a follower before the leader that it names.
                 || (status.leader().isPresent() && !lastLedNanos.containsKey(group))) {
             electionNanos.putIfAbsent(group, nowNanos);
+        } else if (sinceNanos(group, report.dataDir()).isPresent()) {
+            stepDowns.merge(group, 1, Integer::sum);
         }
     }
 
@@ -67,8 +73,13 @@ final class HeardLeaders {
         return neverLed.contains(group);
     }
 
-    /** Since when a later term is heard without its leader. Only a quorum begins a new term. */
+    /**
+     * Since when a later term is heard without its leader. Only a quorum begins a new term. A
+     * leader's first word that it has stepped down counts too: Ratis notes the new term only after
+     * the new role.
+     */
     Optional<Long> electionNanos(UUID group) {
-        return Optional.ofNullable(electionNanos.get(group));
+        return Optional.ofNullable(electionNanos.get(group))
+                .or(() -> lastLedNanos(group).filter(led -> stepDowns.getOrDefault(group, 0) == 1));
     }
 }

@@ -3,6 +3,7 @@ package io.mirach.server.admin.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.NodeSummary;
+import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.StatusView.Reason;
@@ -407,10 +408,47 @@ class HealthReportTest extends HeardCluster {
     }
 
     @Test
-    void aLeaderThatGivesUpInItsOwnTermIsAnErrorAtOnce() {
+    void aLeaderThatGivesUpInItsOwnTermIsAnErrorWithItsNextHeartbeat() {
         assertThat(afterSeconds(0)).isEmpty();
         firstLeads = false;
+        heard(1, 0, false);
         assertThat(afterSeconds(1)).singleElement().asString().startsWith("PG_NO_LEADER");
+    }
+
+    @Test
+    void aHandOverIsNoErrorIfTheOldLeaderIsHeardBeforeItNotesTheNewTerm() {
+        for (int handOver = 0; handOver < 2; handOver++) {
+            firstLeads = true;
+            assertThat(afterSeconds(1)).isEmpty();
+            firstLeads = false;
+            assertThat(afterSeconds(1)).isEmpty();
+            term++;
+            assertThat(afterSeconds(1)).isEmpty();
+        }
+    }
+
+    @Test
+    void aLeaderThatGivesUpAndFallsSilentIsAnError() {
+        assertThat(afterSeconds(0)).isEmpty();
+        firstLeads = false;
+        heard(1, 0, false);
+        assertThat(codesWithoutTheFirst(5)).contains("PG_NO_LEADER");
+    }
+
+    @Test
+    void aLeaderThatIsHeardWhileTheReportIsMadeLeavesNoError() {
+        firstLeads = false;
+        term++;
+        afterSeconds(0);
+        List<PgView> unled = reports().placementGroups();
+        firstLeads = true;
+        afterSeconds(0);
+
+        HealthReasons reasons = new HealthReasons();
+        new GroupHealth(reasons, seen).judge(unled, List.of());
+
+        assertThat(unled).allMatch(pg -> pg.state() == PgView.Condition.UNSERVED);
+        assertThat(reasons.sorted()).isEmpty();
     }
 
     @Test

@@ -50,17 +50,18 @@ abstract class HeardCluster {
     }
 
     StatusView status() {
-        return HealthReport.of(
+        return HealthReport.of(image(), reports(), Optional.of("node-1"));
+    }
+
+    ClusterReports reports() {
+        return new ClusterReports(
                 image(),
-                new ClusterReports(
-                        image(),
-                        SlotMoves.NONE,
-                        ClusterLevel.NEWEST,
-                        seen,
-                        new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nowNanos),
-                        group -> scrubs,
-                        0),
-                Optional.of("node-1"));
+                SlotMoves.NONE,
+                ClusterLevel.NEWEST,
+                seen,
+                new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nowNanos),
+                group -> scrubs,
+                0);
     }
 
     /**
