@@ -8,6 +8,7 @@ import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.Shell;
 import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.fault.Faults;
+import io.mirach.ops.clients.Command;
 import io.mirach.ops.clients.LoggedErrors;
 import io.mirach.ops.clients.TestCluster;
 import java.nio.file.Files;
@@ -39,6 +40,8 @@ class ChaosIT {
     // Only ops/testing/check-release has the nodes, or the time, for these.
     private static final String MORE_NODES = "lose-zone,lose-two,drain";
     private static final String MINUTES = "bad-sector,flip-store,pg-recover";
+    // Java reads once where host names come from, and other tests share this JVM.
+    private static final String NEEDS_OWN_JVM = "slow-dns";
 
     private final long seed =
             Long.getLong("mirach.seed", ThreadLocalRandom.current().nextLong(Integer.MAX_VALUE));
@@ -100,12 +103,16 @@ class ChaosIT {
     /** After the recovery of all groups, so do snapshots, backups and a standby. */
     @Test
     void whatIsAcknowledgedOutlivesFailingForgettingAndDamagedDisks() throws Exception {
-        String faults = DISKS + ",cluster-recover," + faultsOfThisCommit();
+        List<String> further = faultsOfThisCommit();
+        if (further.remove(NEEDS_OWN_JVM)) {
+            strikeFromOwnJvm(NEEDS_OWN_JVM);
+        }
+        String faults = DISKS + ",cluster-recover," + String.join(",", further);
         ChaosReport report = newRun(Workloads.REGISTERS, faults, false).run();
         // Not the logs: on a broken disk, any step of a node may fail.
         check(report, List.of());
         checkNotIdle(report);
-        assertThat(report.strikes()).hasSize(5 + FURTHER_FAULTS);
+        assertThat(report.strikes()).hasSize(5 + further.size());
         assertThat(ONE_DISK.split(","))
                 .extracting(fault -> report.strikes().get(fault).longestPause())
                 .allMatch(pause -> pause.compareTo(LONGEST_PAUSE) < 0);
@@ -124,7 +131,7 @@ class ChaosIT {
     }
 
     /** Over many commits, each fault strikes that this workload and three nodes allow. */
-    private static String faultsOfThisCommit() {
+    private static List<String> faultsOfThisCommit() {
         String commit =
                 Shell.run(TestCluster.projectDir().resolve("ops/commit").toString()).strip();
         List<String> others =
@@ -140,7 +147,21 @@ class ChaosIT {
                         String.join(",", FAULTS, DISKS, "cluster-recover", MORE_NODES, MINUTES)
                                 .split(",")));
         Collections.shuffle(others, new Random(commit.hashCode()));
-        return String.join(",", others.subList(0, FURTHER_FAULTS));
+        return others.subList(0, FURTHER_FAULTS);
+    }
+
+    private void strikeFromOwnJvm(String fault) {
+        String report =
+                Command.of(
+                                TestCluster.LAUNCHER.toString(),
+                                "chaos",
+                                "--seed=" + seed,
+                                "--seconds=0",
+                                "--faults=" + fault,
+                                "--keep=" + folder.resolve(fault))
+                        .run(Duration.ofMinutes(10));
+        assumeThat(report).as("a fault that this machine does not allow").doesNotContain("skipped");
+        assertThat(report).containsPattern(fault + " +struck 1 times");
     }
 
     private ChaosRun newRun(String workload, String faults, boolean closed) {
