@@ -69,9 +69,11 @@ public record MetaRebuild(
         int least = level.filter(noted -> noted >= ClusterLevel.MOVES).orElse(LEVEL);
         Retirement retired = old.moves().retirement();
         ClusterImage placed = placed(old.image().orElse(topology), retired, floor);
+        // The survivor may have missed the recovery of any placement group.
+        ClusterImage map = RecoveryChanges.withoutDigests(placed, any -> true);
         MetaState next =
                 old.with(
-                                fenced(placed, admission, floor)
+                                fenced(map, admission, floor)
                                         .at(Math.max(floor, old.version() + 1)),
                                 new MetaState.Counters(
                                         Math.max(floor, drawn.nextVolume()),

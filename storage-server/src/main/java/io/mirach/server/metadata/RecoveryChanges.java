@@ -73,7 +73,7 @@ final class RecoveryChanges {
      * increment would lead a backup to what never was. With their digests found anew, it fits only
      * a backup that holds what they hold now.
      */
-    private static ClusterImage withoutDigests(ClusterImage image, Predicate<Volume> isHit) {
+    static ClusterImage withoutDigests(ClusterImage image, Predicate<Volume> isHit) {
         ClusterImage next = image;
         for (Volume volume : image.volumes().values()) {
             boolean isKnown = volume.snapshots().stream().anyMatch(s -> s.digest().isPresent());

@@ -61,14 +61,21 @@ class MetaRebuildTest {
     }
 
     private static Volume after(MetaCommand overwritten) {
-        return adopted(
-                MetaFixtures.after(
-                        MetaFixtures.form(),
-                        MetaFixtures.create("db"),
-                        new VolumeCommand.VolumeOpened(DB),
-                        new SnapshotCommand.CreateSnapshot(DB, "old", 0, false),
-                        new SnapshotCommand.LayerSealed(DB, 1),
-                        overwritten));
+        return adopted(withSnapshot(overwritten));
+    }
+
+    private static MetaState withSnapshot(MetaCommand last) {
+        return MetaFixtures.after(
+                MetaFixtures.form(),
+                MetaFixtures.create("db"),
+                new VolumeCommand.VolumeOpened(DB),
+                new SnapshotCommand.CreateSnapshot(DB, "old", 0, false),
+                new SnapshotCommand.LayerSealed(DB, 1),
+                last);
+    }
+
+    private static Snapshot snapshotIn(MetaState state) {
+        return state.image().orElseThrow().volumes().get(DB).snapshot(1).orElseThrow();
     }
 
     @Test
@@ -169,6 +176,15 @@ class MetaRebuildTest {
         assertThat(after(new SnapshotCommand.DeleteSnapshot(DB, 1, 0)).snapshots())
                 .extracting(Snapshot::state)
                 .containsExactly(Snapshot.State.READY);
+    }
+
+    /** The survivor may have missed a 'pg recover', and an export need not wait for the stock. */
+    @Test
+    void theFirstMapHasNoDigests() {
+        MetaState survivor = withSnapshot(new SnapshotCommand.ConfirmDigest(DB, 1, "stale"));
+        assertThat(snapshotIn(survivor).digest()).contains("stale");
+
+        assertThat(snapshotIn(rebuilt(survivor, Optional.empty())).digest()).isEmpty();
     }
 
     @Test
