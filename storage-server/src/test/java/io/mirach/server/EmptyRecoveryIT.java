@@ -47,6 +47,7 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -252,10 +253,11 @@ class EmptyRecoveryIT {
         cluster.awaitHealthy();
         lose(ofPool("old").orElseThrow());
         awaitRecoverable();
-        PausedTransfer transfer = new PausedTransfer(cluster.admin(), SNAPSHOT);
+        ThrowingCallable endOfExport = new PausedTransfer(cluster.admin(), SNAPSHOT).begin();
 
-        assertThatThrownBy(() -> transfer.span(() -> recoverAndRemove("old")))
-                .hasMessageContaining("pg" + group.id() + " was recovered");
+        recoverAndRemove("old");
+
+        assertThatThrownBy(endOfExport).hasMessageContaining("pg" + group.id() + " was recovered");
     }
 
     private void recover() {

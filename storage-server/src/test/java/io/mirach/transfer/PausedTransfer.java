@@ -4,6 +4,7 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.SnapshotView;
 import io.mirach.model.SnapshotName;
 import java.io.IOException;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** A transfer that has looked its snapshot up, and has not yet connected to the cluster. */
 public final class PausedTransfer {
@@ -15,12 +16,14 @@ public final class PausedTransfer {
         snapshot = chosen.require(name.name());
     }
 
-    /** Connects, lets that happen, and then checks as an export does at its end. */
-    public void span(Runnable meanwhile) throws InterruptedException {
-        try (VolumeConnection connection = VolumeConnection.ofSnapshot(chosen, snapshot)) {
-            meanwhile.run();
-            connection.requireNoRecovery();
-        }
+    /** Connects, and returns what an export does at its end: it checks, and disconnects. */
+    public ThrowingCallable begin() throws InterruptedException {
+        VolumeConnection connection = VolumeConnection.ofSnapshot(chosen, snapshot);
+        return () -> {
+            try (connection) {
+                connection.requireNoRecovery();
+            }
+        };
     }
 
     /** Connects, and returns the digest that an increment from the snapshot would name. */
