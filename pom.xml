@@ -6,7 +6,7 @@
 
   <groupId>io.mirach</groupId>
   <artifactId>mirach</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <packaging>pom</packaging>
   <name>Mirach</name>
   <description>Distributed block storage: volumes replicated by Raft, kept in RocksDB, served over NBD.</description>

@@ -12,7 +12,7 @@ import java.util.OptionalInt;
  */
 public record ClusterLevel(int inForce, int required) {
     /** The highest level that this build can work at. It works at all lower ones, too. */
-    public static final int NEWEST = 6;
+    public static final int NEWEST = 7;
 
     /**
      * From this level on only the meta group has the whole map, and snapshots are records of their
@@ -111,6 +111,9 @@ public record ClusterLevel(int inForce, int required) {
 
     /** From this level on a digest is refused if a recovery has overtaken it. */
     public static final int GUARDED_DIGESTS = 6;
+
+    /** From this level on the metadata has what keeps the defaults safe; see versions.md. */
+    public static final int SAFE_DEFAULTS = 7;
 
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
