@@ -18,6 +18,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.ImageCopies;
 import io.mirach.protocol.cluster.MapScope;
 import java.util.ArrayList;
 import java.util.List;
@@ -143,7 +144,7 @@ public final class VolumeConnection implements AutoCloseable {
                                 .toList(),
                         // Its own name: another one beside it must not take the attachment over.
                         "transfer-" + UUID.randomUUID().toString().substring(0, 8),
-                        "mirach-transfer",
+                        ImageCopies.HOST,
                         UUID.randomUUID().toString())
                 .with(cluster.credentials());
     }
@@ -154,6 +155,26 @@ public final class VolumeConnection implements AutoCloseable {
 
     VolumeIo volume() {
         return volume;
+    }
+
+    /**
+     * Fails with VOLUME_IN_USE beside a shared writer. One that comes later ends this attachment
+     * before it can write.
+     */
+    void requireNoWriter() throws InterruptedException {
+        Optional<Attachment> writer =
+                get(client.newestImage(MapScope.ofIds(Set.of(chosen.id()))))
+                        .accessTo(chosen.id())
+                        .attachments()
+                        .stream()
+                        .filter(other -> other.mode().writes())
+                        .findFirst();
+        if (writer.isPresent()) {
+            throw new MirachException(
+                    ErrorCode.VOLUME_IN_USE,
+                    "volume %s is attached shared at gateway %s on %s"
+                            .formatted(chosen.name(), writer.get().gateway(), writer.get().host()));
+        }
     }
 
     /** Opens a snapshot beside it, until this is closed. */

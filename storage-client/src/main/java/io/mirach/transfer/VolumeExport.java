@@ -110,11 +110,33 @@ public final class VolumeExport {
                 // long.
                 target.close();
             }
+        } catch (MirachException e) {
+            throw switch (e.code()) {
+                case VOLUME_IN_USE -> inUse(e.getMessage(), e);
+                case FENCED ->
+                        inUse(
+                                "volume "
+                                        + name
+                                        + " was taken from the export, for example by a writer",
+                                e);
+                default -> e;
+            };
         }
+    }
+
+    private MirachException inUse(String detail, MirachException cause) {
+        return new MirachException(ErrorCode.VOLUME_IN_USE, detail, cause)
+                .withRemedy(
+                        "take a snapshot, and export that: mirach snapshot create "
+                                + name
+                                + "@NAME");
     }
 
     private String write(VolumeConnection connection, ImageFormat chosen, ExportTarget target)
             throws IOException, InterruptedException {
+        if (snapshot.isEmpty()) {
+            connection.requireNoWriter();
+        }
         VolumeIo volume = connection.volume();
         // As of now: it may be made larger meanwhile.
         long sizeBytes = volume.sizeBytes();
@@ -217,19 +239,8 @@ public final class VolumeExport {
                                     + " is encrypted, and the export would not be")
                     .withRemedy("add --unencrypted, and protect the file yourself");
         }
-        try {
-            return snapshot.isPresent()
-                    ? VolumeConnection.ofSnapshot(volume, volume.require(snapshot.get().name()))
-                    : VolumeConnection.attached(volume, Attachment.Mode.READ_ONLY);
-        } catch (MirachException e) {
-            if (e.code() == ErrorCode.VOLUME_IN_USE) {
-                throw new MirachException(e.code(), e.getMessage(), e)
-                        .withRemedy(
-                                "take a snapshot, and export that: mirach snapshot create "
-                                        + name
-                                        + "@NAME");
-            }
-            throw e;
-        }
+        return snapshot.isPresent()
+                ? VolumeConnection.ofSnapshot(volume, volume.require(snapshot.get().name()))
+                : VolumeConnection.attached(volume, Attachment.Mode.READ_ONLY);
     }
 }

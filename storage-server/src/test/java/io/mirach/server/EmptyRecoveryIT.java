@@ -25,13 +25,10 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.transfer.PausedTransfer;
-import io.mirach.transfer.Supervisor;
 import io.mirach.transfer.VolumeExport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,10 +39,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.LongConsumer;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -163,7 +156,7 @@ class EmptyRecoveryIT {
                                 false,
                                 false),
                         cluster::admin,
-                        new Onlooker(begun));
+                        new Onlooker(begun::countDown));
         FutureTask<String> result = new FutureTask<>(() -> export.run(false));
         new Thread(result, "export").start();
         assertThat(begun.await(60, TimeUnit.SECONDS)).isTrue();
@@ -175,36 +168,6 @@ class EmptyRecoveryIT {
         SnapshotView snapshot = cluster.admin().snapshot(SNAPSHOT);
         assertThat(snapshot.digestConfirmed()).isTrue();
         return snapshot.digest().orElseThrow();
-    }
-
-    private record Onlooker(CountDownLatch begun) implements Supervisor {
-        @Override
-        public PrintWriter err() {
-            return new PrintWriter(Writer.nullWriter());
-        }
-
-        @Override
-        public void tell(String line) {}
-
-        @Override
-        public LongConsumer meter(String what, long totalBytes) {
-            begun.countDown();
-            return doneBytes -> {};
-        }
-
-        @Override
-        public <T> T watch(
-                Supplier<T> look, Predicate<T> done, Function<T, String> wording, Duration limit) {
-            return await().atMost(limit).until(look::get, done);
-        }
-
-        @Override
-        public void leaves(String what) {}
-
-        @Override
-        public boolean ending() {
-            return false;
-        }
     }
 
     /** It may have read some of the group's blocks before, and the others as zeroes. */

@@ -24,10 +24,10 @@ import picocli.CommandLine.Spec;
         name = "export",
         description = {
             "Export a volume or a snapshot to an image file.",
-            "A volume is attached read-only during the export, which blocks"
-                    + " writers. The command fails with VOLUME_IN_USE if the volume is"
-                    + " attached for writing. A snapshot can be exported at any time. Raw"
-                    + " files are sparse.",
+            "A volume is attached read-only during the export, which blocks exclusive"
+                    + " writers. The command fails with VOLUME_IN_USE if the volume is attached"
+                    + " for writing, or a shared writer attaches it meanwhile. A snapshot can be"
+                    + " exported at any time. Raw files are sparse.",
             "The format 'backup' is an export file (.mbk), not a scheduled"
                     + " backup. It has a checksum of the content, and can be incremental"
                     + " (--from); see docs/export-files.md.",

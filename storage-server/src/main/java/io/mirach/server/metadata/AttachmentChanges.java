@@ -2,6 +2,7 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.HostOrder;
 import io.mirach.model.Migration;
@@ -9,6 +10,7 @@ import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.cluster.ImageCopies;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -120,9 +122,16 @@ final class AttachmentChanges {
             MetaState state, ClusterImage image, VolumeAccess cleared, Attachment pending) {
         Volume volume = image.volumes().get(pending.volume());
         MetaState.Counters counters = state.counters();
+        // An export is of one instant, so it ends before a shared writer begins.
+        boolean endsExports =
+                pending.mode().writes() && state.level().inForce() >= ClusterLevel.SAFE_DEFAULTS;
+        VolumeAccess others =
+                cleared.releasing(
+                        a -> endsExports && ImageCopies.isExport(a),
+                        "gateway " + pending.gateway() + " attached it for writing");
         VolumeAccess after =
-                cleared.withAttachments(
-                                Stream.concat(cleared.attachments().stream(), Stream.of(pending))
+                others.withAttachments(
+                                Stream.concat(others.attachments().stream(), Stream.of(pending))
                                         .toList())
                         .toAdmit(counters.nextAdmission());
         Optional<MetaTransition> snapshotFirst =
