@@ -198,7 +198,7 @@ final class AllocationQuery {
                             life.layer(),
                             range,
                             maxRuns,
-                            life.strictReads(),
+                            /* strict= */ true,
                             base.layer(),
                             namesSlots ? OptionalLong.of(slotBits) : OptionalLong.empty()),
                     allocator);

@@ -5,12 +5,15 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
@@ -22,8 +25,12 @@ final class AttachmentLife extends VolumeLife {
     private final Attachment attachment;
     private final List<Consumer<IoLimits>> onLimits = new CopyOnWriteArrayList<>();
     private volatile IoLimits limits;
+    private volatile OptionalLong aloneSinceNanos = OptionalLong.empty();
     // Guarded by this.
     private boolean seenInMap;
+    private long judgedMapVersion;
+    private long admissionVersion;
+    private List<PlacementGroupId> slots = List.of();
 
     AttachmentLife(
             Attachment attachment, Volume volume, long mapVersion, Optional<DataKeys.Held> key) {
@@ -73,8 +80,8 @@ final class AttachmentLife extends VolumeLife {
     }
 
     @Override
-    boolean strictReads() {
-        return volume().strictReads();
+    OptionalLong aloneSinceNanos() {
+        return volume().strictReads() ? OptionalLong.empty() : aloneSinceNanos;
     }
 
     @Override
@@ -85,10 +92,40 @@ final class AttachmentLife extends VolumeLife {
 
     @Override
     void learn(ClusterImage image) {
+        judgeCompany(image);
         revokedIn(image).ifPresent(this::revoked);
         int users = (int) image.accessTo(attachment.volume()).held().count();
         limits = volume().limits().sharedBy(users);
         onLimits.forEach(listener -> listener.accept(limits));
+    }
+
+    private synchronized void judgeCompany(ClusterImage image) {
+        if (image.version() < judgedMapVersion) {
+            return;
+        }
+        VolumeAccess access = image.accessTo(attachment.volume());
+        List<PlacementGroupId> slotsNow = volume().slots();
+        if (!isAlone(access)) {
+            aloneSinceNanos = OptionalLong.empty();
+        } else if (aloneSinceNanos.isEmpty()
+                // A whole migration may lie between two maps.
+                || access.admissionVersion() != admissionVersion
+                || !slotsNow.equals(slots)) {
+            aloneSinceNanos = OptionalLong.of(Scheduler.nanoTime());
+        }
+        judgedMapVersion = image.version();
+        admissionVersion = access.admissionVersion();
+        slots = slotsNow;
+    }
+
+    private boolean isAlone(VolumeAccess access) {
+        return attachment.mode() == Attachment.Mode.READ_WRITE
+                && access.admitted()
+                && access.attachments().size() == 1
+                && access.attachment(attachment.epoch()).isPresent()
+                && access.migration().isEmpty()
+                // A host may write through its other path before this one hears of the takeover.
+                && access.hosts().stream().mapToInt(order -> order.paths().size()).sum() <= 1;
     }
 
     /**

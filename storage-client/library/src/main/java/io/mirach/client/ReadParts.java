@@ -17,6 +17,7 @@ import io.mirach.protocol.data.ReadRequestCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -65,7 +66,21 @@ final class ReadParts {
         }
 
         @Override
+        public OptionalLong aloneSinceNanos() {
+            return life.aloneSinceNanos();
+        }
+
+        @Override
         public ByteBuf encode() {
+            return encode(true);
+        }
+
+        @Override
+        public ByteBuf encodeUnderLease() {
+            return encode(false);
+        }
+
+        private ByteBuf encode(boolean strict) {
             Volume volume = life.volume();
             follows = life.epoch().isEmpty() && calls.namesSlots();
             return ReadRequestCodec.encode(
@@ -76,7 +91,7 @@ final class ReadParts {
                             life.layer(),
                             blocks.firstBlock(),
                             (int) blocks.blockCount(),
-                            life.strictReads()),
+                            strict),
                     follows,
                     // An attachment has shown its key when it was granted.
                     life.epoch().isEmpty() ? life.keyTag() : VolumeKey.NO_TAG,

@@ -65,12 +65,6 @@ final class SnapshotLife extends VolumeLife {
     }
 
     @Override
-    boolean strictReads() {
-        // It never changes: one that no longer leads answers the same.
-        return false;
-    }
-
-    @Override
     MirachException endedByUser() {
         return new MirachException(ErrorCode.NOT_ATTACHED, "snapshot " + name + " was closed");
     }

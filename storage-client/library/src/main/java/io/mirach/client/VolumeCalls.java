@@ -14,6 +14,7 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -156,6 +157,16 @@ final class VolumeCalls {
         @Override
         public ByteBuf encode() {
             return request.encode();
+        }
+
+        @Override
+        public OptionalLong aloneSinceNanos() {
+            return request.aloneSinceNanos();
+        }
+
+        @Override
+        public ByteBuf encodeUnderLease() {
+            return request.encodeUnderLease();
         }
 
         @Override

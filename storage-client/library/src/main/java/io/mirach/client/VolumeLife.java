@@ -11,6 +11,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -82,8 +83,10 @@ abstract class VolumeLife {
 
     abstract boolean readOnly();
 
-    /** Whether a leader has to ask a majority before it answers reads. */
-    abstract boolean strictReads();
+    /** Since when nobody else can write; empty if a leader has to ask a majority for each read. */
+    OptionalLong aloneSinceNanos() {
+        return OptionalLong.empty();
+    }
 
     /** What is told to those who come after its user has ended it. */
     abstract MirachException endedByUser();

@@ -20,8 +20,8 @@ public record VolumeOption<T>(
                     Boolean.class,
                     false,
                     0,
-                    "whether the leader asks a quorum before each read, instead of trusting its"
-                            + " lease");
+                    "whether the leader asks a quorum before each read of an exclusive attachment"
+                            + " too");
 
     public static final List<VolumeOption<?>> ALL = List.of(STRICT_READS);
 

@@ -13,8 +13,8 @@ import picocli.CommandLine.Option;
 /** Each {@link VolumeOption} on the command line. */
 final class OptionFlags {
     private static final String STRICT_READS =
-            "Confirm each read with a quorum instead of relying on clocks. Use this for nodes in"
-                    + " virtual machines that may be suspended. It increases read latency.";
+            "Confirm each read with a quorum even under an exclusive attachment, as under all"
+                    + " others. It increases read latency.";
 
     private OptionFlags() {}
 

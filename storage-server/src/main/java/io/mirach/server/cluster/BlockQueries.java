@@ -79,7 +79,7 @@ public final class BlockQueries {
                         version,
                         asked,
                         maxRuns,
-                        to.isEmpty() && volume.strictReads(),
+                        /* strict= */ true,
                         isBehind ? Optional.empty() : Optional.of(new LayerId(from.id())),
                         OptionalLong.empty()));
     }
@@ -145,7 +145,7 @@ public final class BlockQueries {
                         volume.head(),
                         offsetBytes / Block.BYTES,
                         (int) Math.min(lengthBytes, volume.sizeBytes() - offsetBytes) / Block.BYTES,
-                        volume.strictReads());
+                        /* strict= */ true);
         return routing.placementGroup(request.placementGroup())
                 .call(
                         new Query(

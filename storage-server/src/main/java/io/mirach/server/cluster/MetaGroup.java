@@ -108,7 +108,7 @@ public final class MetaGroup {
     /** Completes when this node leads and its map holds all that was ever acknowledged. */
     public CompletableFuture<Void> ready() {
         return localLog.get()
-                .map(log -> log.readable(false).exceptionally(MetaGroup::rethrow))
+                .map(log -> log.readable(true).exceptionally(MetaGroup::rethrow))
                 .orElseGet(MetaGroup::noReplica);
     }
 

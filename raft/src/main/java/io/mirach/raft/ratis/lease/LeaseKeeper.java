@@ -54,6 +54,7 @@ public final class LeaseKeeper implements ReadLease {
     // The wall clock moving against the monotonic one means that the latter may have stood still.
     private static final long MAX_CLOCK_STEP_MS = 50;
     // Questions to one peer without an answer; beyond it the peer is not asked until some age out.
+    // Each group adds one, since its strict reads may have a question of their own under way.
     private static final int MAX_UNANSWERED = 16;
     // Until a predecessor is asked again, who may not have heard of the election yet. It doubles.
     private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
@@ -388,7 +389,7 @@ public final class LeaseKeeper implements ReadLease {
     private boolean mayAsk(UUID peer, long now) {
         List<Long> times = unanswered.computeIfAbsent(peer, key -> new ArrayList<>());
         times.removeIf(sent -> now - sent > 4 * leaseNanos);
-        return times.size() < MAX_UNANSWERED;
+        return times.size() < MAX_UNANSWERED + entries.size();
     }
 
     private void ask(UUID peer, List<GroupLease.Round> asked, long sent) {

@@ -19,6 +19,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -83,6 +84,7 @@ public final class LeaderRouter {
     private final Consumer<String> doubted;
     // Of a placement group.
     private final Optional<AttemptWatch> watch;
+    private final ConfirmedLeader confirmed = new ConfirmedLeader();
 
     // A call that hangs is here, or on its way, or parked behind one that is.
     private final Set<RoutedCall> repeated = ConcurrentHashMap.newKeySet();
@@ -249,9 +251,13 @@ public final class LeaderRouter {
 
     private void send(RoutedCall call, Target target, boolean isScout) {
         RoutedRequest request = call.request;
+        ConfirmedLeader.Visit visit = confirmed.visit(target.dataDir());
+        OptionalLong alone = request.aloneSinceNanos();
+        long sentNanos = alone.isPresent() ? Scheduler.nanoTime() : 0;
+        boolean underLease = alone.isPresent() && visit.isTrusted(alone.getAsLong(), sentNanos);
         ByteBuf body;
         try {
-            body = request.encode();
+            body = underLease ? request.encodeUnderLease() : request.encode();
         } catch (RuntimeException e) {
             fail(call, e);
             return;
@@ -282,6 +288,12 @@ public final class LeaderRouter {
                 (reply, failure) -> {
                     if (onItsWay != null) {
                         watch.get().ended(onItsWay);
+                    }
+                    if (failure == null) {
+                        confirmed.visit(target.dataDir());
+                        if (alone.isPresent() && !underLease) {
+                            visit.confirm(sentNanos);
+                        }
                     }
                     answered(call, target, reply, failure);
                 });
