@@ -6,6 +6,7 @@ import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.NvmeAddress;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
+import io.mirach.nvme.NvmeLimits;
 import io.mirach.protocol.HttpEndpoint;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,11 +28,12 @@ import java.util.Optional;
  * @param loops the threads that serve NBD clients and talk to nodes
  * @param shutdownTimeout how long the requests in flight may take at shutdown
  * @param httpAddress where metrics are served, if anywhere
+ * @param metricsUser a user of this host who may read them, and nothing else
  * @param advertise how clients reach it over TCP; empty for the addresses that it listens on
  * @param listenNvme where hosts connect by NVMe/TCP
  * @param ca a file with the CA of the cluster, if it is to join by the enrolment of its key
  * @param backups present if it is a backup worker
- * @param requireNvmeAuthentication whether to refuse the hosts of orders without secrets
+ * @param nvmeWithoutSecret who may connect to an order that has no secrets
  * @param authenticateNvmeDiscovery whether discovery hides an order until its secret is proven
  */
 public record GatewayConfig(
@@ -46,10 +48,11 @@ public record GatewayConfig(
         Duration shutdownTimeout,
         List<AdvertisedAddress> advertise,
         Optional<NodeAddress> httpAddress,
+        Optional<String> metricsUser,
         List<NvmeAddress> listenNvme,
         Optional<Path> ca,
         Optional<WorkerConfig> backups,
-        boolean requireNvmeAuthentication,
+        NvmeLimits.WithoutSecret nvmeWithoutSecret,
         boolean authenticateNvmeDiscovery) {
     /** Half of the cores, as far as the launcher has given memory for them. */
     public static final int DEFAULT_THREADS =

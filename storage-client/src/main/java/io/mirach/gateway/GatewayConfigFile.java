@@ -14,6 +14,7 @@ import io.mirach.config.HostName;
 import io.mirach.model.NvmeAddress;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
+import io.mirach.nvme.NvmeLimits.WithoutSecret;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ import java.util.Optional;
  * state-dir: /var/lib/mirach/gateway
  * ca: /etc/mirach/ca.pem             # to join by the enrolment of its key; default: by a code
  * auto-attach: false                 # default
- * require-nvme-authentication: false # default
+ * require-nvme-authentication: true  # default: of all but root on this host
  * authenticate-nvme-discovery: true  # default
  * io-timeout: 0s                     # default: wait for the cluster, as a disk would
  * limits:                            # all with defaults
@@ -68,6 +69,7 @@ public final class GatewayConfigFile {
             Boolean authenticateNvmeDiscovery,
             String ioTimeout,
             String httpAddress,
+            String metricsUser,
             BackupSettings.Content backups,
             Limits limits) {}
 
@@ -128,6 +130,7 @@ public final class GatewayConfigFile {
                         .map(GatewayConfigFile::advertised)
                         .toList(),
                 Optional.ofNullable(content.httpAddress()).map(GatewayConfigFile::httpAddress),
+                Optional.ofNullable(content.metricsUser()),
                 listen.stream()
                         .map(String::strip)
                         .filter(NvmeAddress::isMeant)
@@ -147,7 +150,9 @@ public final class GatewayConfigFile {
                                                         "limits.restore-rate",
                                                         limits.restoreRate(),
                                                         WorkerConfig.DEFAULT_RESTORE_RATE))),
-                Boolean.TRUE.equals(content.requireNvmeAuthentication()),
+                Optional.ofNullable(content.requireNvmeAuthentication())
+                        .map(required -> required ? WithoutSecret.NOBODY : WithoutSecret.ANYBODY)
+                        .orElse(WithoutSecret.LOCAL_ROOT),
                 !Boolean.FALSE.equals(content.authenticateNvmeDiscovery()));
     }
 

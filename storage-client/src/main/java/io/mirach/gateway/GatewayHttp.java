@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /** Serves {@code /metrics} and {@code /healthz} of a gateway. Thread-safe. */
@@ -29,7 +29,7 @@ final class GatewayHttp implements AutoCloseable {
     private final HttpServer server;
     private final WebPageGuard guard;
     private final Function<String, Metrics.Page> metrics;
-    private final BooleanSupplier ownMachineOnly;
+    private final BiPredicate<InetSocketAddress, InetSocketAddress> readers;
     private final HttpThreads threads = new HttpThreads();
     private final Shares unsentBytes = new Shares("the memory for pages", PAGES_BYTES, 0);
     // One page is made at a time.
@@ -39,22 +39,21 @@ final class GatewayHttp implements AutoCloseable {
             HttpServer server,
             WebPageGuard guard,
             Function<String, Metrics.Page> metrics,
-            BooleanSupplier ownMachineOnly) {
+            BiPredicate<InetSocketAddress, InetSocketAddress> readers) {
         this.server = server;
         this.guard = guard;
         this.metrics = metrics;
-        this.ownMachineOnly = ownMachineOnly;
+        this.readers = readers;
     }
 
     /**
      * @param metrics the page for an Accept header, which may be null
-     * @param ownMachineOnly whether others get no metrics now. They name volumes, and no token can
-     *     guard them: it would be shown to a hypervisor, which may have been taken over.
+     * @param readers whether the remote end of a connection to the local one gets the metrics
      */
     static GatewayHttp start(
             NodeAddress address,
             Function<String, Metrics.Page> metrics,
-            BooleanSupplier ownMachineOnly) {
+            BiPredicate<InetSocketAddress, InetSocketAddress> readers) {
         HttpServer server;
         WebPageGuard guard;
         try {
@@ -68,7 +67,7 @@ final class GatewayHttp implements AutoCloseable {
                             e)
                     .withRemedy("end what listens there, or name another address");
         }
-        GatewayHttp http = new GatewayHttp(server, guard, metrics, ownMachineOnly);
+        GatewayHttp http = new GatewayHttp(server, guard, metrics, readers);
         server.setExecutor(http.threads);
         server.createContext("/", http::answer);
         server.start();
@@ -86,8 +85,8 @@ final class GatewayHttp implements AutoCloseable {
                                                 exchange.getRequestHeaders().getFirst(name)))
                         .isPresent()
                 || (path.equals("/metrics")
-                        && ownMachineOnly.getAsBoolean()
-                        && !caller.isLoopbackAddress())) {
+                        && !readers.test(
+                                exchange.getRemoteAddress(), exchange.getLocalAddress()))) {
             exchange.sendResponseHeaders(403, -1);
         } else if (!path.equals("/metrics") && !path.equals("/healthz")) {
             exchange.sendResponseHeaders(404, -1);

@@ -18,6 +18,7 @@ import io.mirach.nvme.NvmeServer;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.serving.LocalPeers;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -56,6 +57,7 @@ final class GatewayProcess implements AutoCloseable {
     private final GatewayMetrics metrics = new GatewayMetrics();
     private final GatewayExports exports;
     private final NbdServer server;
+    private final LocalPeers localPeers = new LocalPeers();
     private final NbdClients clients;
     private final VolumeSockets sockets;
     private final ServedHosts hosts;
@@ -108,11 +110,11 @@ final class GatewayProcess implements AutoCloseable {
                                 limits.stallTimeout(),
                                 limits.peerTimeout(),
                                 limits.maxPooledBytesPerConnection(),
-                                config.requireNvmeAuthentication(),
+                                config.nvmeWithoutSecret(),
                                 config.authenticateNvmeDiscovery()),
                         server.budget(),
                         loops);
-        this.clients = new NbdClients(exports, exports::audienceOf, keyring);
+        this.clients = new NbdClients(exports, exports::audienceOf, keyring, localPeers);
         this.sockets =
                 new VolumeSockets(
                         server,
@@ -192,12 +194,11 @@ final class GatewayProcess implements AutoCloseable {
         if (!nvmeAddresses.isEmpty()) {
             Pulse.start(loops.next(), Duration.ZERO, ServedHosts.LOOK_INTERVAL, hosts::look);
         }
+        MetricsReaders readers =
+                new MetricsReaders(localPeers, config.metricsUser(), this::isInClosedCluster);
         http =
                 config.httpAddress()
-                        .map(
-                                address ->
-                                        GatewayHttp.start(
-                                                address, metrics::page, this::isInClosedCluster));
+                        .map(address -> GatewayHttp.start(address, metrics::page, readers::admit));
         exports.onOrderServed(this::announceSoon);
         listening = true;
         Pulse.start(announcer, Duration.ZERO, GatewayConfig.ANNOUNCE_INTERVAL, this::tick);
@@ -376,6 +377,7 @@ final class GatewayProcess implements AutoCloseable {
         } finally {
             client.close();
             loops.close();
+            localPeers.close();
             stateDir.close();
             LOG.info("gateway {} has ended", config.name());
             closed.countDown();

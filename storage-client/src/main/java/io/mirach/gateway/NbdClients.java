@@ -5,15 +5,18 @@ import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
 import io.mirach.nbd.ExportCatalog;
 import io.mirach.nbd.Reception;
+import io.mirach.serving.LocalPeers;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
 import io.netty.channel.Channel;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
+import io.netty.channel.socket.SocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -25,17 +28,22 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>At a socket under {@code listen}, in plain text: the volumes without an {@link Audience}. A
- *       closed cluster allows that only within the gateway's host.
+ *       closed cluster allows that only within the gateway's host. There, TCP serves those who can
+ *       open the Unix socket: root, and the gateway's user and group.
  *   <li>With TLS: the volumes whose audience names the client's certificate.
  *   <li>At a volume's own socket: that volume, for its owner.
  * </ul>
  */
 final class NbdClients {
     private static final Logger LOG = LoggerFactory.getLogger(NbdClients.class);
+    private static final String NOT_IN_GROUP =
+            " of this host is not in the gateway's group: add it ('usermod -aG mirach USER'), or"
+                    + " use 'mirach attach --owner USER'";
 
     private final ExportCatalog exports;
     private final Function<String, Optional<Audience>> audiences;
     private final Authenticator authenticator;
+    private final LocalPeers localPeers;
     private final Set<Client> connected = ConcurrentHashMap.newKeySet();
 
     /**
@@ -44,7 +52,9 @@ final class NbdClients {
     NbdClients(
             ExportCatalog exports,
             Function<String, Optional<Audience>> audiences,
-            Keyring keyring) {
+            Keyring keyring,
+            LocalPeers localPeers) {
+        this.localPeers = localPeers;
         this.exports = exports;
         this.audiences = audiences;
         this.authenticator =
@@ -89,6 +99,22 @@ final class NbdClients {
         } catch (IOException gone) {
             return -1;
         }
+    }
+
+    private CompletableFuture<Optional<String>> refusalOverTcp(Channel channel) {
+        if (!(channel.remoteAddress() instanceof InetSocketAddress remote
+                && channel.localAddress() instanceof InetSocketAddress local)) {
+            return CompletableFuture.completedFuture(Optional.of("the connection has ended"));
+        }
+        return localPeers
+                .ownerTrustingGroup(remote, local)
+                .thenApply(
+                        owner ->
+                                Optional.of(owner)
+                                        .filter(LocalPeers.Owner::isOtherUser)
+                                        .map(other -> other.user() + NOT_IN_GROUP))
+                .exceptionally(
+                        failure -> Optional.of("the gateway cannot tell who connects: " + failure));
     }
 
     /** After a change of the trust or of the orders. */
@@ -144,18 +170,34 @@ final class NbdClients {
     private final class Guest extends Client {
         private final boolean tcp;
         private final boolean ofAnotherHost;
+        // Empty if it is served in plain text.
+        private final CompletableFuture<Optional<String>> plainRefusal;
         private volatile boolean tls;
         // The digest of its key, once the handshake has proven one.
         private volatile Optional<String> key = Optional.empty();
 
         Guest(Channel channel) {
             super(channel);
-            this.tcp = channel.remoteAddress() instanceof InetSocketAddress;
+            this.tcp = channel instanceof SocketChannel;
             this.ofAnotherHost =
                     tcp
-                            && !((InetSocketAddress) channel.remoteAddress())
-                                    .getAddress()
-                                    .isLoopbackAddress();
+                            && !(channel.remoteAddress() instanceof InetSocketAddress remote
+                                    && remote.getAddress().isLoopbackAddress());
+            this.plainRefusal =
+                    tcp
+                            ? refusalOverTcp(channel)
+                            // The mode of its file guards a Unix socket.
+                            : CompletableFuture.completedFuture(Optional.empty());
+        }
+
+        @Override
+        public CompletableFuture<?> identified() {
+            return plainRefusal;
+        }
+
+        @Override
+        public Optional<String> refusal() {
+            return tls ? Optional.empty() : plainRefusal.getNow(Optional.of("not identified yet"));
         }
 
         boolean isPlainOfAnotherHost() {
@@ -197,7 +239,7 @@ final class NbdClients {
         public boolean admits(String volume) {
             Optional<Audience> audience = audiences.apply(volume);
             if (!tls) {
-                return audience.isEmpty() && !needsTls();
+                return audience.isEmpty() && !needsTls() && refusal().isEmpty();
             }
             return client().filter(audience.map(Audience::clients).orElse(List.of())::contains)
                     .isPresent();

@@ -4,9 +4,8 @@ import io.mirach.model.NbdUri;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdServer;
 import io.mirach.protocol.MirachException;
+import io.mirach.serving.SystemUsers;
 import java.io.IOException;
-import java.io.InterruptedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -15,7 +14,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +23,6 @@ import org.slf4j.LoggerFactory;
  */
 final class VolumeSockets {
     private static final Logger LOG = LoggerFactory.getLogger(VolumeSockets.class);
-    private static final long LOOK_UP_SECONDS = 3;
 
     private final NbdServer server;
     private final NbdClients clients;
@@ -78,7 +75,7 @@ final class VolumeSockets {
     private void listen(String volume, String owner) {
         NbdAddress.Unix address = addressOf(volume);
         try {
-            int uid = uidOf(owner);
+            int uid = SystemUsers.uidOf(owner);
             Path folder = address.path().toAbsolutePath().getParent();
             if (!Files.isDirectory(folder)) {
                 Files.setPosixFilePermissions(
@@ -94,30 +91,6 @@ final class VolumeSockets {
             if (failing.add(volume)) {
                 LOG.error("Volume {} has no socket for {}: {}", volume, owner, e.getMessage());
             }
-        }
-    }
-
-    /** Java has no call for it. */
-    private static int uidOf(String user) throws IOException {
-        if (user.matches("\\d{1,9}")) {
-            return Integer.parseInt(user);
-        }
-        Process id =
-                new ProcessBuilder("id", "-u", "--", user)
-                        .redirectError(ProcessBuilder.Redirect.DISCARD)
-                        .start();
-        try {
-            if (!id.waitFor(LOOK_UP_SECONDS, TimeUnit.SECONDS) || id.exitValue() != 0) {
-                throw new IOException("this host knows no such user");
-            }
-            return Integer.parseUnsignedInt(
-                    new String(id.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)
-                            .strip());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the gateway ends");
-        } finally {
-            id.destroyForcibly();
         }
     }
 }

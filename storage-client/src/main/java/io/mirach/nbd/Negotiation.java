@@ -2,6 +2,7 @@ package io.mirach.nbd;
 
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -25,6 +26,8 @@ final class Negotiation implements Phase {
     private enum State {
         /** The client says what it wants. */
         OPTIONS,
+        /** The reception finds out who the client is: its bytes wait. */
+        IDENTIFYING,
         /** The catalog looks for or opens the export: further bytes wait. */
         OPENING,
         /** The exports are being listed: further bytes wait. */
@@ -70,6 +73,26 @@ final class Negotiation implements Phase {
     void greet() {
         // Before the write: that may find the client gone, and end all this.
         startDeadline();
+        CompletableFuture<?> identified = reception.identified();
+        if (identified.isDone()) {
+            sendGreeting();
+        } else {
+            state = State.IDENTIFYING;
+            identified.whenComplete(
+                    (done, failure) ->
+                            Scheduler.executeUnlessStopped(ctx.executor(), this::onIdentified));
+        }
+    }
+
+    private void onIdentified() {
+        if (!inactive && state == State.IDENTIFYING) {
+            state = State.OPTIONS;
+            sendGreeting();
+            session.resume();
+        }
+    }
+
+    private void sendGreeting() {
         ctx.writeAndFlush(
                 ctx.alloc()
                         .buffer(18)
@@ -126,13 +149,13 @@ final class Negotiation implements Phase {
                         startTls(in.isReadable() || session.hasMoreInput());
                     }
                 }
-                case OPENING, LISTING -> {
+                case IDENTIFYING, OPENING, LISTING -> {
                     return false;
                 }
                 case STARTING_TLS, OVER -> in.skipBytes(in.readableBytes());
             }
         }
-        return state != State.OPENING && state != State.LISTING;
+        return state != State.IDENTIFYING && state != State.OPENING && state != State.LISTING;
     }
 
     private final class Options implements OptionReader.Listener {
@@ -195,11 +218,16 @@ final class Negotiation implements Phase {
     }
 
     private void answer(ByteBuf body) {
-        if (reception.needsTls()
-                && option != NbdProtocol.OPT_STARTTLS
-                && option != NbdProtocol.OPT_ABORT) {
-            refuseWithoutTls();
-            return;
+        if (option != NbdProtocol.OPT_STARTTLS && option != NbdProtocol.OPT_ABORT) {
+            if (reception.needsTls()) {
+                refuse(NbdProtocol.REP_ERR_TLS_REQD, "other hosts need TLS here");
+                return;
+            }
+            Optional<String> refusal = reception.refusal();
+            if (refusal.isPresent()) {
+                refuse(NbdProtocol.REP_ERR_POLICY, refusal.get());
+                return;
+            }
         }
         switch (option) {
             case NbdProtocol.OPT_EXPORT_NAME -> exportName(body);
@@ -215,12 +243,12 @@ final class Negotiation implements Phase {
         }
     }
 
-    private void refuseWithoutTls() {
+    private void refuse(int error, String why) {
         if (option == NbdProtocol.OPT_EXPORT_NAME) {
             // This option has no error reply.
-            close("it uses no TLS");
+            close(why);
         } else {
-            replies.error(option, NbdProtocol.REP_ERR_TLS_REQD, "other hosts need TLS here");
+            replies.error(option, error, why);
         }
     }
 

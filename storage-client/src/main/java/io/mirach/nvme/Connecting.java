@@ -2,6 +2,7 @@ package io.mirach.nvme;
 
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
+import io.mirach.serving.LocalPeers;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -49,6 +50,8 @@ final class Connecting implements Queue {
     private final LocalPeers localPeers;
     private final Executor arithmetic;
     private boolean asked;
+    // Whether the peer is root, or the gateway's user, on this host.
+    private boolean trusted;
     // Made for this connection, and not yet shown to the host.
     private @Nullable Controller made;
 
@@ -96,13 +99,13 @@ final class Connecting implements Queue {
     private void judge(Request request) {
         if (request.entries() < 2 || request.entries() > MAX_QUEUE_ENTRIES) {
             refuse(request.command(), Status.INVALID_CONNECT, ENTRIES_AT, "a wrong queue size");
-        } else if (connection.peer().plain()) {
-            lookUp(request);
         } else {
+            Peer peer = connection.peer();
             connection.after(
-                    localPeers.isTrusted(connection.peer()),
-                    trusted -> {
-                        if (trusted) {
+                    localPeers.ownerOf(peer.remote(), peer.local()),
+                    owner -> {
+                        trusted = owner.trusted();
+                        if (trusted || peer.plain()) {
                             lookUp(request);
                         } else {
                             refuse(request.command(), Status.INVALID_HOST, 0, "it is not root's");
@@ -149,14 +152,14 @@ final class Connecting implements Queue {
                     Status.INVALID_HOST,
                     0,
                     "its address is not in the mapping " + subsystem);
-        } else if (!connection.limits().allow(subsystem.order())) {
+        } else if (!connection.limits().allow(subsystem.order(), trusted)) {
             refuse(
                     command,
                     Status.INVALID_HOST,
                     0,
                     "this gateway requires authentication, and the mapping "
                             + subsystem
-                            + " has no secret");
+                            + " has no secret; see require-nvme-authentication");
         } else {
             boolean admin = request.queueId() == 0;
             int id = admin ? subsystem.nextControllerId() : request.controllerId();
@@ -177,7 +180,8 @@ final class Connecting implements Queue {
 
     private void discover(Request request) {
         Visibility visibility =
-                new Visibility(catalog, connection.limits(), connection.peer(), request.host());
+                new Visibility(
+                        catalog, connection.limits(), connection.peer(), trusted, request.host());
         int id = DiscoveryQueue.nextControllerId();
         authenticate(
                 request,

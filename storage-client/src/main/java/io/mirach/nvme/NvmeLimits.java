@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param stallTimeout for the rest of a PDU, for data that was asked for, and for taking replies
  * @param peerTimeout see {@link io.mirach.serving.TcpListeners#configure}
  * @param maxPooledBytes of the shared memory, for one connection
- * @param requireAuthentication whether to refuse the hosts of orders without secrets
+ * @param withoutSecret who may connect to an order that has no secrets
  * @param authenticateDiscovery whether discovery hides an order until its secret is proven
  */
 public record NvmeLimits(
@@ -20,9 +20,22 @@ public record NvmeLimits(
         Duration stallTimeout,
         Duration peerTimeout,
         long maxPooledBytes,
-        boolean requireAuthentication,
+        WithoutSecret withoutSecret,
         boolean authenticateDiscovery) {
-    boolean allow(HostOrder order) {
-        return !requireAuthentication || order.secretsVersion().isPresent();
+    /** Names and addresses prove nothing: every user of a host has them. */
+    public enum WithoutSecret {
+        NOBODY,
+        /** The kernel, root and the gateway's user, on the gateway's host. */
+        LOCAL_ROOT,
+        ANYBODY
+    }
+
+    /**
+     * @param trusted whether the peer is root, or the gateway's user, on this host
+     */
+    boolean allow(HostOrder order, boolean trusted) {
+        return order.secretsVersion().isPresent()
+                || withoutSecret == WithoutSecret.ANYBODY
+                || (withoutSecret == WithoutSecret.LOCAL_ROOT && trusted);
     }
 }

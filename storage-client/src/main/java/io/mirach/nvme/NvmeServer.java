@@ -5,6 +5,7 @@ import io.mirach.model.NvmeAddress;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.serving.LocalPeers;
 import io.mirach.serving.MemoryBudget;
 import io.mirach.serving.ReceiveBuffers;
 import io.mirach.serving.TcpListeners;
@@ -17,7 +18,6 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -57,11 +57,20 @@ public final class NvmeServer implements AutoCloseable {
      */
     public NvmeServer(
             SubsystemCatalog catalog, NvmeLimits limits, MemoryBudget budget, EventLoops loops) {
+        this(catalog, limits, budget, loops, new LocalPeers());
+    }
+
+    NvmeServer(
+            SubsystemCatalog catalog,
+            NvmeLimits limits,
+            MemoryBudget budget,
+            EventLoops loops,
+            LocalPeers localPeers) {
         this.catalog = catalog;
         this.limits = limits;
         this.budget = budget;
         this.loops = loops;
-        this.localPeers = new LocalPeers(Path.of("/proc/self"));
+        this.localPeers = localPeers;
         this.arithmetic =
                 Scheduler.workers(
                         1,

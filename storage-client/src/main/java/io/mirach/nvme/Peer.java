@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * The other end of a connection.
  *
- * @param plain whether it came to an address for other hosts; else {@link LocalPeers} judges it
+ * @param plain whether it came to an address for other hosts; else only root may connect
  * @param proven the version of its order's secrets with which it has authenticated
  */
 record Peer(

@@ -8,14 +8,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** Which subsystems discovery shows to the host of that NQN. */
-record Visibility(SubsystemCatalog catalog, NvmeLimits limits, Peer peer, String host) {
+/**
+ * Which subsystems discovery shows to the host of that NQN.
+ *
+ * @param trusted as for {@link NvmeLimits#allow}
+ */
+record Visibility(
+        SubsystemCatalog catalog, NvmeLimits limits, Peer peer, boolean trusted, String host) {
     private List<HostOrder> orders() {
         return catalog.all().stream()
                 .map(Subsystem::order)
                 .filter(order -> order.host().equals(host))
                 .filter(peer::hasAddressIn)
-                .filter(limits::allow)
+                .filter(order -> limits.allow(order, trusted))
                 .toList();
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
+import io.mirach.nvme.NvmeLimits;
 import io.mirach.protocol.HttpEndpoint;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -38,10 +39,11 @@ class AdvertisingTest {
                                 .map(AdvertisedAddress::parse)
                                 .toList(),
                         Optional.empty(),
+                        Optional.empty(),
                         List.of(),
                         Optional.empty(),
                         Optional.empty(),
-                        false,
+                        NvmeLimits.WithoutSecret.LOCAL_ROOT,
                         true);
         return Advertising.uris(config, addresses, false);
     }

@@ -7,6 +7,7 @@ import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
+import io.mirach.nvme.NvmeLimits;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
@@ -41,6 +42,15 @@ class GatewayConfigFileTest {
         assertThat(config.shutdownTimeout()).isEqualTo(Duration.ofSeconds(20));
         assertThat(config.loops()).isEqualTo(new LoopConfig(GatewayConfig.DEFAULT_THREADS, true));
         assertThat(config.httpAddress()).isEmpty();
+        assertThat(config.nvmeWithoutSecret()).isEqualTo(NvmeLimits.WithoutSecret.LOCAL_ROOT);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, NOBODY", "false, ANYBODY"})
+    void theFileSaysWhoNeedsNoNvmeSecret(boolean required, NvmeLimits.WithoutSecret allowed)
+            throws IOException {
+        assertThat(read(LEAST + "require-nvme-authentication: " + required).nvmeWithoutSecret())
+                .isEqualTo(allowed);
     }
 
     @Test

@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Timeout;
 class GatewayHttpTest {
     private final GatewayMetrics metrics = new GatewayMetrics();
     private final GatewayHttp http =
-            GatewayHttp.start(new NodeAddress("127.0.0.1", 0), metrics::page, () -> false);
+            GatewayHttp.start(
+                    new NodeAddress("127.0.0.1", 0), metrics::page, (remote, local) -> true);
     private final HttpClient client = HttpClient.newHttpClient();
 
     @AfterEach
@@ -127,7 +128,7 @@ class GatewayHttpTest {
                                 GatewayHttp.start(
                                         new NodeAddress("127.0.0.1", http.port()),
                                         metrics::page,
-                                        () -> false))
+                                        (remote, local) -> true))
                 .isInstanceOf(MirachException.class)
                 .hasMessageContaining("http-address: cannot listen on 127.0.0.1:" + http.port());
     }

@@ -13,6 +13,7 @@ import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
 import io.mirach.nbd.client.NbdClient;
 import io.mirach.nbd.client.NbdUriParts;
+import io.mirach.nvme.NvmeLimits;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
@@ -61,10 +62,11 @@ class GatewayProcessTest {
                 Duration.ofSeconds(5),
                 List.of(),
                 httpAddress,
+                Optional.empty(),
                 List.of(),
                 Optional.empty(),
                 Optional.empty(),
-                false,
+                NvmeLimits.WithoutSecret.LOCAL_ROOT,
                 true);
     }
 

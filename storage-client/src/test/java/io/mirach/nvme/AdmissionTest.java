@@ -5,12 +5,11 @@ import static io.mirach.nvme.OneSubsystem.HOST;
 import static io.mirach.nvme.RawHost.DO_NOT_RETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.serving.LocalPeers;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +68,30 @@ class AdmissionTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "nvme+plain, LOCAL_ROOT, 0x184",
+        "nvme+plain, ANYBODY,    0",
+        "nvme,       ANYBODY,    0x184"
+    })
+    void withoutASecretOthersThanRootNeedAPlainListenerThatAllowsIt(
+            String scheme, NvmeLimits.WithoutSecret allowed, int status, @TempDir Path proc)
+            throws IOException {
+        // No table shows the peer's socket as root's.
+        Files.writeString(proc.resolve("status"), "");
+        Duration patience = Duration.ofMinutes(1);
+        try (OneSubsystem target =
+                new OneSubsystem(
+                        READ_WRITE,
+                        scheme + "://127.0.0.1:0",
+                        new NvmeLimits(9, patience, patience, patience, 1 << 20, allowed, true),
+                        new LocalPeers(proc))) {
+            target.subsystem.follow(
+                    OneSubsystem.order(READ_WRITE, "127.0.0.1"), OneSubsystem.SIZE_BYTES);
+            assertThat(target.connecting(0, 0xffff, false).answer().status()).isEqualTo(status);
+        }
+    }
+
     @Test
     void aQueueJoinsOnlyThePresentControllerAndOnlyOnce() {
         try (OneSubsystem target = new OneSubsystem()) {
@@ -97,37 +120,6 @@ class AdmissionTest {
             idle.awaitEnd();
             target.open(false).awaitEnd();
             host.syncIo();
-        }
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "tcp,  0100007F:C350 0100007F:1144 01,    0, true",
-        "tcp,  0100007F:C350 0100007F:1144 01,  990, true",
-        "tcp,  0100007F:C350 0100007F:1144 01, 1000, false",
-        // Closed, the gateway's own end, and another address with the same port.
-        "tcp,  0100007F:C350 0100007F:1144 05,    0, false",
-        "tcp,  0100007F:1144 0100007F:C350 01,  990, false",
-        "tcp,  0200007F:C350 0100007F:1144 01,    0, false",
-        "tcp6, 0000000000000000FFFF00000100007F:C350 0000000000000000FFFF00000100007F:1144 01, 0, true"
-    })
-    void onLoopbackOnlyAnEstablishedSocketOfRootOrTheGatewaysUserIsTrusted(
-            String table, String socket, int user, boolean trusted, @TempDir Path proc)
-            throws IOException {
-        Files.writeString(proc.resolve("status"), "Name:\tjava\nUid:\t990\t990\t990\t990\n");
-        Files.writeString(
-                Files.createDirectory(proc.resolve("net")).resolve(table),
-                "  sl  local_address rem_address   st\n   0: %s 00000000:00000000 00:00000000 00000000 %5d  0 1 1\n"
-                        .formatted(socket, user));
-        Peer peer =
-                new Peer(
-                        new InetSocketAddress("127.0.0.1", 50_000),
-                        new InetSocketAddress("127.0.0.1", 4420),
-                        false,
-                        Optional.empty());
-
-        try (LocalPeers peers = new LocalPeers(proc)) {
-            assertThat(peers.isTrusted(peer).join()).isEqualTo(trusted);
         }
     }
 }

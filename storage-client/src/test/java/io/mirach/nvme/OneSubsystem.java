@@ -12,6 +12,7 @@ import io.mirach.model.HostSecrets;
 import io.mirach.model.NvmeAddress;
 import io.mirach.model.VolumeId;
 import io.mirach.nbd.SparseVolume;
+import io.mirach.serving.LocalPeers;
 import io.mirach.serving.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,19 +88,27 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
             int connections,
             boolean requireAuthentication,
             boolean authenticateDiscovery) {
-        subsystem =
-                new Subsystem(
-                        new Subsystem.Names("db", NAMESPACE, "b"), order(mode), SIZE_BYTES, this);
-        NvmeLimits limits =
+        this(
+                mode,
+                listen,
                 new NvmeLimits(
                         connections,
                         patience,
                         patience,
                         Duration.ofMinutes(1),
                         MEMORY_BYTES / 2,
-                        requireAuthentication,
-                        authenticateDiscovery);
-        server = new NvmeServer(this, limits, budget, loops);
+                        requireAuthentication
+                                ? NvmeLimits.WithoutSecret.NOBODY
+                                : NvmeLimits.WithoutSecret.LOCAL_ROOT,
+                        authenticateDiscovery),
+                new LocalPeers());
+    }
+
+    OneSubsystem(Attachment.Mode mode, String listen, NvmeLimits limits, LocalPeers peers) {
+        subsystem =
+                new Subsystem(
+                        new Subsystem.Names("db", NAMESPACE, "b"), order(mode), SIZE_BYTES, this);
+        server = new NvmeServer(this, limits, budget, loops, peers);
         address = server.listen(NvmeAddress.parse(listen));
     }
 

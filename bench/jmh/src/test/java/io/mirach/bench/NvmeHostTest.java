@@ -68,7 +68,14 @@ class NvmeHostTest {
     private final NvmeServer server =
             new NvmeServer(
                     cluster,
-                    new NvmeLimits(16, LIMIT, LIMIT, LIMIT, 4 << 20, false, true),
+                    new NvmeLimits(
+                            16,
+                            LIMIT,
+                            LIMIT,
+                            LIMIT,
+                            4 << 20,
+                            NvmeLimits.WithoutSecret.LOCAL_ROOT,
+                            true),
                     new MemoryBudget(1 << 20, 8 << 20),
                     targetLoops);
     private NvmeAddress address;

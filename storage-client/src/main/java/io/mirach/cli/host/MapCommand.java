@@ -46,7 +46,7 @@ import picocli.CommandLine.ParameterException;
             "  mirach map db",
             "  mirach map db --persistent",
             "  mirach map db@monday                 a snapshot, always read-only",
-            "  mirach map db --gateway host7 --gateway host8",
+            "  mirach map db --gateway host7 --gateway host8 --unencrypted",
             "  mkfs.ext4 \"$(mirach map db)\""
         })
 final class MapCommand extends DiskCommand {
@@ -76,8 +76,8 @@ final class MapCommand extends DiskCommand {
             paramLabel = "NAME",
             description =
                     "The gateway to connect to. Give two for multipath; the first is"
-                            + " active until it fails. Default: the first of the existing mapping,"
-                            + " this host's gateway and the only gateway with NVMe/TCP.")
+                            + " active until it fails. Default: those of the existing mapping,"
+                            + " else this host's gateway.")
     List<String> gateways = new ArrayList<>();
 
     @Option(
@@ -116,6 +116,12 @@ final class MapCommand extends DiskCommand {
             description =
                     "Do not use DH-HMAC-CHAP, for a host that also boots a kernel without it.")
     boolean noAuthentication;
+
+    @Option(
+            names = "--unencrypted",
+            description =
+                    "Allow a path to a gateway on another host. Its traffic is not encrypted.")
+    boolean unencrypted;
 
     @Option(
             names = "--timeout",
@@ -173,13 +179,38 @@ final class MapCommand extends DiskCommand {
     }
 
     private List<GatewayChoice> choose(AdminClient client, Optional<HostOrderView> before) {
-        return GatewayChoice.of(
-                client,
-                gateways.isEmpty() && before.isPresent()
-                        ? before.get().paths().stream()
-                                .map(HostOrderView.PathView::gateway)
-                                .toList()
-                        : gateways);
+        List<GatewayChoice> paths =
+                GatewayChoice.of(
+                        client,
+                        gateways.isEmpty() && before.isPresent()
+                                ? before.get().paths().stream()
+                                        .map(HostOrderView.PathView::gateway)
+                                        .toList()
+                                : gateways);
+        Optional<GatewayChoice> plain = newPlainPath(paths, before);
+        if (plain.isPresent() && !unencrypted) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "traffic to gateway %s at %s would not be encrypted"
+                                    .formatted(plain.get().gateway(), plain.get().address()))
+                    .withRemedy(
+                            "run a gateway on this host, with nvme://127.0.0.1:4420 under 'listen';"
+                                    + " or, on a protected network, add --unencrypted");
+        }
+        return paths;
+    }
+
+    /** Only an order with addresses has had such paths, and the user has agreed to those. */
+    private static Optional<GatewayChoice> newPlainPath(
+            List<GatewayChoice> paths, Optional<HostOrderView> before) {
+        List<String> agreed =
+                before.filter(order -> !order.addresses().isEmpty()).stream()
+                        .flatMap(order -> order.paths().stream())
+                        .map(HostOrderView.PathView::gateway)
+                        .toList();
+        return paths.stream()
+                .filter(path -> path.address().plain() && !agreed.contains(path.gateway()))
+                .findFirst();
     }
 
     /** Those of the order stay: connections may come from them. */
@@ -311,6 +342,11 @@ final class MapCommand extends DiskCommand {
                         kept.has(namespace),
                         noAuthentication,
                         () -> StoredSecrets.of(machine, cluster, volume.labels().project(), host));
+        if (choice.secrets().isEmpty()
+                && !noAuthentication
+                && newPlainPath(paths, before).isPresent()) {
+            throw choice.refusalOverNetwork();
+        }
         Optional<HostOrderView> made = Optional.empty();
         Mapped mapped;
         try {
@@ -319,7 +355,6 @@ final class MapCommand extends DiskCommand {
             made = Optional.of(order);
             List<GatewayChoice> all =
                     kernel.hasMultipath() ? GatewayChoice.inNetworksOf(order, paths) : paths;
-            choice.warn(all, progress());
             mapped = connect(host, order, all, cluster, choice.secrets());
         } catch (MirachException failure) {
             boolean refused =

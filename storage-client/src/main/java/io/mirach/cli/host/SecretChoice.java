@@ -2,7 +2,6 @@ package io.mirach.cli.host;
 
 import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.HostOrderView;
-import io.mirach.cli.Progress;
 import io.mirach.host.NvmeHost;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.HostSecrets;
@@ -73,19 +72,12 @@ record SecretChoice(Optional<HostSecrets> secrets, boolean inUse, String whyNone
         return inUse ? request : secrets.map(request::with).orElse(request);
     }
 
-    void warn(List<GatewayChoice> paths, Progress progress) {
-        List<GatewayChoice> plain = paths.stream().filter(path -> path.address().plain()).toList();
-        for (GatewayChoice path : plain) {
-            progress.tell(
-                    "warning: traffic to gateway %s at %s is not encrypted"
-                            .formatted(path.gateway(), path.address()));
-        }
-        if (secrets.isEmpty()) {
-            String risk =
-                    plain.isEmpty()
-                            ? "The local gateway still refuses ordinary users."
-                            : "Any user of this host can access the volume over the network.";
-            progress.tell("warning: the mapping is not authenticated: " + whyNone + ". " + risk);
-        }
+    /** Over the network, every user of this host could connect to a mapping without a secret. */
+    MirachException refusalOverNetwork() {
+        return new MirachException(
+                        ErrorCode.INVALID_ARGUMENT, "the mapping would have no secret: " + whyNone)
+                .withRemedy(
+                        "use a gateway on this host; or, if every user of this host may access the"
+                                + " volume, add --no-authentication; see docs/nvme-authentication.md");
     }
 }

@@ -49,7 +49,7 @@ class MapCommandsTest extends CliOnFakeHost {
                 Attachment.Mode.READ_WRITE,
                 subsystem,
                 NAMESPACE,
-                List.of(),
+                List.of(gateways).contains("far") ? List.of("127.0.0.1") : List.of(),
                 Stream.of(gateways)
                         .map(
                                 name ->
@@ -123,12 +123,18 @@ class MapCommandsTest extends CliOnFakeHost {
     }
 
     @Test
-    void theOnlyGatewayElsewhereIsToldThisHostsAddress() throws IOException {
+    void theOnlyGatewayElsewhereNeedsConsentAndIsToldThisHostsAddress() throws IOException {
         cluster(FAR, gateway("nbd", NEAR.host()))
                 .on(VOLUME, volume())
                 .on(ORDER, order("nqn.a", false));
         machine.remove("/run/udev");
-        assertThat(run("map", "db", "--shared").out()).isEqualTo("/dev/nvme7n1\n");
+        assertFails(run("map", "db"), 2, "gateway far", "would not be encrypted", "--unencrypted");
+        assertFails(run("map", "db", "--dry-run"), 2, "--unencrypted");
+        assertFails(run("map", "db", "--unencrypted"), 2, "no secret", "--no-authentication");
+        assertThat(server.calls()).doesNotContain(ORDER);
+
+        assertThat(run("map", "db", "--shared", "--unencrypted", "--no-authentication").out())
+                .isEqualTo("/dev/nvme7n1\n");
         assertThat(sent().get("addresses")).hasToString("[\"127.0.0.1\"]");
         assertThat(sent().get("mode").asText()).isEqualTo("SHARED");
         assertThat(machine.connected).singleElement().asString().contains("trsvcid=4421");
@@ -156,7 +162,16 @@ class MapCommandsTest extends CliOnFakeHost {
         order.putArray("addresses").add("127.0.0.1").add(second);
         cluster(gateway("far", "far.host", uris)).on(VOLUME, volume()).on(ORDER, order);
 
-        run("map", "db", "--persistent", "--address", "127.0.0.1", "--address", second);
+        run(
+                "map",
+                "db",
+                "--persistent",
+                "--unencrypted",
+                "--no-authentication",
+                "--address",
+                "127.0.0.1",
+                "--address",
+                second);
 
         assertThat(machine.all("address")).hasSize(2);
         assertThat(machine.file(KEPT)).content().contains("trsvcid=1,", "trsvcid=3,");
@@ -166,7 +181,17 @@ class MapCommandsTest extends CliOnFakeHost {
     void aDeadGatewayIsToldAndARepetitionAddsItsPath() throws IOException {
         machine.deadPorts.add("4420");
         free("nqn.a");
-        CliRun first = run("map", "db", "-g", "near", "-g", "far", "--persistent");
+        CliRun first =
+                run(
+                        "map",
+                        "db",
+                        "-g",
+                        "near",
+                        "-g",
+                        "far",
+                        "--persistent",
+                        "--unencrypted",
+                        "--no-authentication");
         assertThat(first.out()).isEqualTo(LINK + "\n");
         assertThat(first.err()).contains("warning: no path by gateway near", "Connection refused");
         assertThat(machine.commands).contains("systemctl enable mirach-disks.service");
@@ -187,9 +212,20 @@ class MapCommandsTest extends CliOnFakeHost {
         mapped("--persistent");
         mount();
         ordered("near");
-        assertFails(run("map", "db", "-g", "far"), 4, "would lose all its paths");
+        assertFails(run("map", "db", "-g", "far", "--unencrypted"), 4, "would lose all its paths");
         assertThat(server.calls()).doesNotContain(ORDER);
-        assertThat(run("map", "db", "-g", "near", "-g", "far").exitCode()).isZero();
+        assertThat(
+                        run(
+                                        "map",
+                                        "db",
+                                        "-g",
+                                        "near",
+                                        "-g",
+                                        "far",
+                                        "--unencrypted",
+                                        "--no-authentication")
+                                .exitCode())
+                .isZero();
         ordered("near", "far");
         assertThat(run("map", "db", "-g", "far").out()).isEqualTo(LINK + "\n");
         assertThat(machine.all("address")).singleElement().asString().contains("4421");
@@ -287,7 +323,7 @@ class MapCommandsTest extends CliOnFakeHost {
         assertFails(run("map", "db"), 2, "no NVMe/TCP client", "nvme-tcp not found");
         machine.hasModule = true;
         machine.put("/sys/module/nvme_core/parameters/multipath", "N");
-        assertFails(run("map", "db", "-g", "near", "-g", "far"), 2, "multipath");
+        assertFails(run("map", "db", "-g", "near", "-g", "far", "--unencrypted"), 2, "multipath");
         machine.remove("/run/systemd");
         assertFails(run("map", "db", "--persistent"), 2, "mirach-disks.service");
         machine.put("/proc/self/status", "Uid:\t1000\t1000\t1000\t1000");
@@ -333,7 +369,7 @@ class MapCommandsTest extends CliOnFakeHost {
 
     @Test
     void unmapRefusesAMountedDiskAndThenRemovesAll() throws IOException {
-        mapped("-g", "near", "-g", "far", "--persistent");
+        mapped("-g", "near", "-g", "far", "--persistent", "--unencrypted", "--no-authentication");
         mount();
         ordered("near", "far");
         assertFails(run("unmap", "db"), 4, "/dev/nvme7n1", "mounted at /srv");
@@ -400,10 +436,10 @@ class MapCommandsTest extends CliOnFakeHost {
                         List.of(),
                         true);
         cluster(FAR, NEAR).on(VOLUME, volume(order)).on(ORDER, order);
-        CliRun again = run("map", "db", "-g", "near", "-g", "far", "-o", "json");
+        CliRun again = run("map", "db", "-g", "near", "-g", "far", "--unencrypted", "-o", "json");
         assertThat(again.out() + again.err())
-                .contains("not encrypted")
-                .doesNotContain("DHHC", "not authenticated");
+                .contains("\"authenticated\" : true")
+                .doesNotContain("DHHC");
         assertThat(machine.connected).hasSize(2).allMatch(line -> line.endsWith(options));
         assertThat(sent().has("secret")).as("for the new gateway").isTrue();
         assertThat(run("map", "db", "--curl").out()).contains("curl").doesNotContain("DHHC");
@@ -416,10 +452,14 @@ class MapCommandsTest extends CliOnFakeHost {
     @Test
     void aConnectedDiskGetsNoSecret() throws IOException {
         free("nqn.a");
-        assertThat(run("map", "db").err()).contains("not authenticated: this kernel lacks");
+        assertThat(run("map", "db").exitCode()).isZero();
         giveKernelAuthentication();
         ordered("near");
-        assertThat(run("map", "db").err()).contains("until it is unmapped");
+        assertFails(
+                run("map", "db", "-g", "near", "-g", "far", "--unencrypted"),
+                2,
+                "until it is unmapped");
+        assertThat(run("map", "db").exitCode()).isZero();
         assertThat(sent().has("secret")).isFalse();
     }
 

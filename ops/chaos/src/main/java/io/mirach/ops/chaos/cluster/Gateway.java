@@ -67,14 +67,18 @@ public final class Gateway implements AutoCloseable {
                     state-dir: %s
                     auto-attach: true
                     limits: {threads: 4, busy-poll: false}
-                    """
+                    %s"""
                             .formatted(
                                     name,
                                     String.join(", ", endpoints),
                                     socket,
                                     port,
                                     nvme.map(uri -> ", \"" + uri + "\"").orElse(""),
-                                    stateDir));
+                                    stateDir,
+                                    // Linux 6.1 cannot authenticate.
+                                    nvme.filter(uri -> !uri.getHost().startsWith("127."))
+                                            .map(uri -> "require-nvme-authentication: false\n")
+                                            .orElse("")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
