@@ -16,6 +16,8 @@
   <logger name="org.apache.ratis.server.RaftServer$Division" level="ERROR"/>
   <!-- Its warnings of a long sleep repeat JvmPauseMonitor's, per group. -->
   <logger name="org.apache.ratis.server.impl.FollowerState" level="ERROR"/>
+  <!-- The archive of the audit log, whatever the level of the rest. -->
+  <logger name="audit" level="INFO"/>
   <logger name="io.javalin" level="WARN"/>
   <logger name="org.eclipse.jetty" level="WARN"/>
   <root level="${MIRACH_LOG_LEVEL:-INFO}">

@@ -5,6 +5,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.RoleChange;
+import io.mirach.server.metadata.audit.AuditJournal;
 import io.mirach.server.store.MetaStore;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
 
     // Written by the apply thread.
     private volatile Applied applied;
+    private volatile AuditJournal journal;
     // A whole state that is to take the place of that one. In memory only: a replica that is
     // restarted before it is installed asks for another.
     private volatile Optional<MetaStateCopy> imported = Optional.empty();
@@ -50,6 +52,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         this.store = store;
         this.listener = listener;
         this.applied = new Applied(MetaRecords.load(store), store.appliedPosition());
+        this.journal = new AuditJournal(state().audit());
         listener.reached(state(), applied.position().index());
         image().ifPresent(listener::applied);
     }
@@ -93,6 +96,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         long known = state().version();
         store.replace(MetaRecords.all(next), copy.position());
         applied = new Applied(next, copy.position());
+        journal = new AuditJournal(next.audit());
         listener.reached(next, copy.position().index());
         imported = Optional.empty();
         LOG.info("the cluster map is as of entry {} now, from another replica", copy.position());
@@ -122,6 +126,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
             if (transition.next().version() > after.version()) {
                 images.add(transition.next().image().orElseThrow());
             }
+            journal.write(after.audit(), transition.next().audit());
             after = transition.next();
         }
         MetaRecords.Changes changes = MetaRecords.between(before, after);

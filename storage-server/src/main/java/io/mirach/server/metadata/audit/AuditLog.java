@@ -15,7 +15,7 @@ import org.pcollections.TreePMap;
 
 /** The newest records of the audit log. Immutable; versions share their records. */
 public final class AuditLog {
-    /** Members keep them on the heap, about 40 MB. Syslog is the archive. */
+    /** Members keep them on the heap, about 40 MB. The nodes' journals are the archive. */
     public static final int KEPT = 50_000;
 
     public static final AuditLog EMPTY =
