@@ -4,6 +4,7 @@
  * @property {string} path relative, so that it holds under a proxy's path
  * @property {object} [body]
  * @property {number} [id] of the volume or snapshot that is meant; a successor of the same name is left alone
+ * @property {string} [destroys] the volume whose data or users the call would harm if it arrived late
  */
 
 /** What the API has refused, or that it has not answered. */

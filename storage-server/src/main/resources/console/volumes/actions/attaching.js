@@ -1,6 +1,6 @@
 import { get, v1 } from "../../api/http.js";
 import { action } from "../../forms/actions.js";
-import { order, remove } from "../../forms/orders.js";
+import { destructive, order, remove } from "../../forms/orders.js";
 import { queryOf } from "../../state/place.js";
 import { mirach } from "../../text/shell.js";
 import { plural } from "../../text/units.js";
@@ -79,7 +79,9 @@ export function detach(held) {
         return {
           subject: volume.name,
           command: mirach("detach", [volume.name], { gateway, force: !!force }),
-          calls: !ordered ? [end] : force ? [withdraw, end] : [withdraw],
+          calls: (!ordered ? [end] : force ? [withdraw, end] : [withdraw]).map((call) =>
+            destructive(volume.name, call),
+          ),
           doneAlready: "NOT_ATTACHED",
         };
       }),
@@ -106,7 +108,7 @@ export function detachHosts(mapped) {
         subject: volume.name,
         ...order(
           mirach("detach", [volume.name], { host }),
-          remove(v1`/volumes/${volume.name}/hosts/${host}`, volume.id),
+          destructive(volume.name, remove(v1`/volumes/${volume.name}/hosts/${host}`, volume.id)),
         ),
       })),
       loss: {

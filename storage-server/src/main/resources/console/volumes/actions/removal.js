@@ -1,7 +1,7 @@
 import { v1 } from "../../api/http.js";
 import { may } from "../../api/session.js";
 import { action } from "../../forms/actions.js";
-import { order, post, remove } from "../../forms/orders.js";
+import { destructive, order, post, remove } from "../../forms/orders.js";
 import { queryOf, volumeHref } from "../../state/place.js";
 import { mirach } from "../../text/shell.js";
 import { plural, size } from "../../text/units.js";
@@ -27,7 +27,10 @@ export const deleteVolumes = (volumes, next) =>
     plan: ({ now }) => ({
       orders: ordersFor(volumes, ({ name, id, snapshots }) => {
         const flags = { "with-snapshots": snapshots > 0, now: !!now };
-        return order(mirach("volume rm", [name], flags), remove(v1`/volumes/${name}` + queryOf(flags), id));
+        return order(
+          mirach("volume rm", [name], flags),
+          destructive(name, remove(v1`/volumes/${name}` + queryOf(flags), id)),
+        );
       }),
       loss: {
         name: called(volumes),

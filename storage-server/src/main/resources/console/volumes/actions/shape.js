@@ -1,7 +1,7 @@
 import { v1 } from "../../api/http.js";
 import { ownProject } from "../../api/session.js";
 import { action } from "../../forms/actions.js";
-import { order, post } from "../../forms/orders.js";
+import { destructive, order, post } from "../../forms/orders.js";
 import { parameter, volumeHref } from "../../state/place.js";
 import { mirach } from "../../text/shell.js";
 import { size } from "../../text/units.js";
@@ -89,11 +89,12 @@ export const resize = (volume) =>
         ? volume.sizeBytes + readSize(values.size.slice(1))
         : readSize(values.size);
       const flags = { shrink: sizeBytes < volume.sizeBytes || undefined, reconnect: !!values.reconnect || undefined };
+      const call = change(volume, "size", { sizeBytes, ...flags });
       return {
         orders: [
           order(
             mirach("volume resize", [volume.name, writeSize(sizeBytes)], flags),
-            change(volume, "size", { sizeBytes, ...flags }),
+            flags.shrink ? destructive(volume.name, call) : call,
           ),
         ],
         loss: flags.shrink && {

@@ -1,6 +1,6 @@
 import { v1 } from "../../api/http.js";
 import { action } from "../../forms/actions.js";
-import { order, post, remove } from "../../forms/orders.js";
+import { destructive, order, post, remove } from "../../forms/orders.js";
 import { mirach } from "../../text/shell.js";
 import { age, localTime, size } from "../../text/units.js";
 import { readTime, writeTime } from "../../text/written.js";
@@ -81,7 +81,7 @@ const rollBack = ({ volume, name, full, path, id, createdAtMs }) =>
       orders: [
         order(
           mirach("snapshot rollback", [full], { "keep-as": keepAs }),
-          post(`${path}/rollback`, keepAs ? { keepAs } : {}, id),
+          destructive(volume, post(`${path}/rollback`, keepAs ? { keepAs } : {}, id)),
         ),
       ],
       loss: !keepAs && {

@@ -39,6 +39,7 @@ import io.mirach.server.admin.sso.SsoAdmin;
 import io.mirach.server.admin.volume.CloneAdmin;
 import io.mirach.server.admin.volume.Creations;
 import io.mirach.server.admin.volume.EncryptionAdmin;
+import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.admin.volume.NewSlots;
 import io.mirach.server.admin.volume.SnapshotAdmin;
 import io.mirach.server.admin.volume.TrashAdmin;
@@ -157,6 +158,11 @@ public final class ClusterAdmin {
                         parts.map()::image,
                         () -> parts.meta().state().moves().retirement(),
                         parts.observations()));
+    }
+
+    /** See {@link MetaLeader#requireRevision}. */
+    void requireRevision(NamedVolume volume, String revision) {
+        leader.requireRevision(volume.in(leader.readyImage()).id(), revision);
     }
 
     /** The cluster as this node knows it. */

@@ -100,6 +100,7 @@ final class VolumeRoutes {
                                 admin.volumeAdmin().preview(NamedVolume.of(request), body));
         routes.post(Routes.VOLUME_SIZE, Permission.CHANGE_VOLUMES)
                 .named("resizeVolume", "Resize a volume")
+                .takes(Parameter.REVISION)
                 .body(ResizeRequest.class)
                 .answers(
                         VolumeView.class,
@@ -107,6 +108,7 @@ final class VolumeRoutes {
                             if (body.shrink()) {
                                 Query.of(request).requireUnderstood();
                             }
+                            heedRevision(admin, request);
                             return admin.volumeAdmin().resize(NamedVolume.of(request), body);
                         });
         routes.post(Routes.VOLUME_RENAME, Permission.CHANGE_VOLUMES)
@@ -186,19 +188,28 @@ final class VolumeRoutes {
                 .named("unexportVolume", "Have a gateway stop offering a volume")
                 .details(
                         "With `force` the gateway is also fenced, whether or not it lives, and a wrong name is refused.")
-                .takes(Parameter.GATEWAY, Parameter.WAIT, Parameter.FORCE)
+                .takes(Parameter.GATEWAY, Parameter.WAIT, Parameter.FORCE, Parameter.REVISION)
                 .does(VolumeRoutes::unexport);
         routes.post(Routes.VOLUME_DETACH, Permission.CHANGE_VOLUMES)
                 .named("detachVolume", "Revoke an attachment, and fence its holder")
+                .takes(Parameter.REVISION)
                 .body(DetachRequest.class)
                 .does(
                         (admin, request, body) -> {
                             Exchange.endWithCaller();
+                            heedRevision(admin, request);
                             admin.accessAdmin().detach(NamedVolume.of(request), body);
                         });
     }
 
+    private static void heedRevision(ClusterAdmin admin, Context request) {
+        Query.of(request)
+                .text(Parameter.REVISION)
+                .ifPresent(revision -> admin.requireRevision(NamedVolume.of(request), revision));
+    }
+
     private static void unexport(ClusterAdmin admin, Context request) {
+        heedRevision(admin, request);
         Query query = Query.of(request);
         if (query.isSet(Parameter.FORCE)) {
             Exchange.endWithCaller();

@@ -7,6 +7,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -21,6 +22,7 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.AllOf;
 import io.mirach.server.metadata.Guarded;
 import io.mirach.server.metadata.MetaCommand;
@@ -48,6 +50,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The meta leader as the parts of the admin API use it: they read its map, log changes and wait for
@@ -80,6 +83,7 @@ public final class MetaLeader {
     private volatile boolean changed;
     // How many of its changes have no outcome yet.
     private final AtomicInteger underWay = new AtomicInteger();
+    private volatile UnaryOperator<MetaCommand> precondition = UnaryOperator.identity();
 
     public MetaLeader(
             ClusterMap map,
@@ -313,6 +317,11 @@ public final class MetaLeader {
         return state().level();
     }
 
+    /** For a request with one change: it is refused unless the volume still has that revision. */
+    public void requireRevision(VolumeId volume, String revision) {
+        precondition = change -> new AboutVolume(volume, change, Optional.of(revision));
+    }
+
     public MetaReply change(MetaCommand command) {
         return join(order(command), CHANGE_TIMEOUT_MS).orThrow();
     }
@@ -322,7 +331,7 @@ public final class MetaLeader {
         MetaCommand command;
         try {
             SnapshotLimit.require(request, state(), observations.disks()::snapshotBudget);
-            command = Guarded.ifNeeded(request, state());
+            command = Guarded.ifNeeded(precondition.apply(request), state());
         } catch (MirachException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
