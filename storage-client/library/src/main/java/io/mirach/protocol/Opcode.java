@@ -112,7 +112,9 @@ public enum Opcode {
     /** The samples of the last hour that the sender lacks; to a member of the meta group. */
     READ_HISTORY(101, Permission.REPLICATE),
     /** Times the client network, and carries the sender's verdicts on the receiver. */
-    PROBE(110, Permission.REPLICATE);
+    PROBE(110, Permission.REPLICATE),
+    /** The sender's news of ended console sessions, and what the receiver knows of them. */
+    LOGOUTS(125, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

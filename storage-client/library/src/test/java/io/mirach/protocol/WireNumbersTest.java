@@ -59,7 +59,7 @@ class WireNumbersTest {
                                 + " DISCARD_OUTVOTED=72 BACKFILL_ROUND=81 BACKFILL_NEED=82"
                                 + " META_FOLLOWED=90 META_REMAINS=91 LIST_VOLUMES=92"
                                 + " READ_MOVING_SLOTS=93 TEND_MOVE=94 SURVEY_SLOTS=95"
-                                + " REPORT_LOAD=100 READ_HISTORY=101 PROBE=110");
+                                + " REPORT_LOAD=100 READ_HISTORY=101 PROBE=110 LOGOUTS=125");
     }
 
     @Test

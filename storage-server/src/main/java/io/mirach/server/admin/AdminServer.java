@@ -17,6 +17,7 @@ import io.mirach.server.admin.http.ErrorAnswers;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.http.LeaderForwarding;
 import io.mirach.server.admin.http.Places;
+import io.mirach.server.security.Logouts;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.tls.Authenticator;
 import jakarta.servlet.DispatcherType;
@@ -54,7 +55,10 @@ public final class AdminServer implements AutoCloseable {
      * @param socket of a node that has a state-dir
      */
     public record Listening(
-            NodeAddress address, Optional<Path> socket, Authenticator authenticator) {}
+            NodeAddress address,
+            Optional<Path> socket,
+            Authenticator authenticator,
+            Logouts logouts) {}
 
     private final ThisNode node;
     private final Listening listening;
@@ -71,7 +75,9 @@ public final class AdminServer implements AutoCloseable {
             Supplier<Optional<Membership>> membership,
             NodeMetrics metrics) {
         this.listening = listening;
-        this.callers = new ApiCallers(listening.authenticator(), node.view().name(), places);
+        this.callers =
+                new ApiCallers(
+                        listening.authenticator(), listening.logouts(), node.view().name(), places);
         this.guard = guard;
         this.node =
                 new ThisNode(

@@ -86,7 +86,8 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
                                 new AdminServer.Listening(
                                         config.httpAddress(),
                                         config.security().adminSocket(),
-                                        security.authenticator()),
+                                        security.authenticator(),
+                                        security.logouts()),
                                 this,
                                 new NodeFormation(
                                         config,

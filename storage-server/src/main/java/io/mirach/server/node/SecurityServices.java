@@ -11,6 +11,7 @@ import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.forming.NodeSecurity;
 import io.mirach.server.security.AuditFeed;
+import io.mirach.server.security.LogoutExchange;
 import io.mirach.server.security.NewKeys;
 import io.mirach.server.security.TrustService;
 import io.mirach.server.security.VolumeGuard;
@@ -40,6 +41,7 @@ final class SecurityServices implements AutoCloseable {
     private final VolumeGuard guard;
     private final TrustFollower follower;
     private final NewKeys newKeys;
+    private final LogoutExchange logouts;
     private final Optional<AuditFeed> feed;
 
     SecurityServices(
@@ -74,6 +76,12 @@ final class SecurityServices implements AutoCloseable {
                         (request, deadline) -> meta.call(Opcode.CERTIFY, request, deadline),
                         own.hosts());
         this.newKeys = new NewKeys(config.name(), own.keyring(), meta, own.clock());
+        this.logouts =
+                new LogoutExchange(
+                        own.logouts(),
+                        links.connections(),
+                        () -> tellers(links.addresses().image(), config.name()),
+                        threads.keys);
         this.feed =
                 config.security()
                         .auditSyslog()
@@ -94,6 +102,7 @@ final class SecurityServices implements AutoCloseable {
     Map<Opcode, RequestHandler> handlers() {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(service.handlers());
         handlers.putAll(clocks.handlers());
+        handlers.put(Opcode.LOGOUTS, logouts.handler());
         return handlers;
     }
 
@@ -112,6 +121,7 @@ final class SecurityServices implements AutoCloseable {
 
     private void tick() {
         newKeys.tick();
+        logouts.tick();
         own.refusals()
                 .sendDue(
                         events ->

@@ -27,8 +27,10 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.LoopbackPorts;
+import io.mirach.server.security.Logouts;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.tls.Authenticator;
+import io.mirach.tls.Keyring;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -160,7 +162,8 @@ class AdminServerTest {
                         new AdminServer.Listening(
                                 new NodeAddress("127.0.0.1", port),
                                 Optional.empty(),
-                                Authenticator.open()),
+                                Authenticator.open(),
+                                new Logouts(Keyring.NONE, () -> 0, () -> 0)),
                         new FakeNode(),
                         new FakeFormation(),
                         Optional::empty,

@@ -45,6 +45,7 @@ public final class SimulatedKeys {
                 new Authenticator(keyring, () -> false, open.refusals(), open.clock()::millis),
                 open.refusals(),
                 HOSTS,
-                open.clock());
+                open.clock(),
+                open.logouts());
     }
 }

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.GrantRequest;
+import io.mirach.model.Attachment;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Role;
@@ -156,9 +158,82 @@ class SessionsIT {
                                 .orElseThrow())
                 .contains("=; Max-Age=0");
 
-        assertThat(status(0, ended)).isEqualTo(401);
-        assertThat(status(0, other)).isEqualTo(200);
+        for (int node = 0; node < 3; node++) {
+            assertThat(status(node, ended)).isEqualTo(401);
+            assertThat(status(node, other)).isEqualTo(200);
+        }
         awaitAudited("otto", "DELETE /v1/session");
+    }
+
+    @Test
+    void aLogoutNeedsNoQuorumOutlastsARestartAndReachesNodesThatWereDown() throws Exception {
+        String token = tokenOf("rita").text();
+        String ended = cookieOf(logIn(0, "token", token));
+        String other = cookieOf(logIn(0, "token", token));
+        cluster.nodes.stop(1);
+        cluster.nodes.stop(2);
+
+        assertThat(asScript(0, "DELETE", Routes.SESSION, ended).statusCode()).isLessThan(300);
+        cluster.nodes.stop(0);
+        cluster.nodes.start(0);
+
+        assertThat(status(0, ended)).isEqualTo(401);
+        cluster.nodes.start(1);
+        cluster.nodes.start(2);
+        await().atMost(ClosedCluster.SOON).until(() -> status(2, ended) == 401);
+        assertThat(status(2, other)).isEqualTo(200);
+        cluster.nodes.awaitHealthy();
+    }
+
+    @Test
+    void theConsolesDestructiveCallsAreRefusedWithAnOldRevision() throws Exception {
+        cluster.admin().createVolume(new CreateVolumeRequest("late", 2 << 20, 64 << 10));
+        String old = cluster.admin().volume("late").revision().orElseThrow();
+        String bearer =
+                "Bearer "
+                        + cluster.access().createToken(GrantRequest.of(Role.ADMIN, "ada")).token();
+        ClosedCluster.done(
+                cluster.client("host", cluster.user(Role.OPERATOR, "olga"))
+                        .attach("late", Attachment.Mode.READ_WRITE));
+        String path = "/v1/volumes/late/%s?revision=%s";
+        String force = "{\"force\": true}";
+
+        assertThat(
+                        List.of(
+                                call(
+                                        0,
+                                        "POST",
+                                        path.formatted("size", old),
+                                        "{\"sizeBytes\": 1048576, \"shrink\": true}",
+                                        "Authorization",
+                                        bearer),
+                                call(
+                                        0,
+                                        "POST",
+                                        path.formatted("detach", old),
+                                        force,
+                                        "Authorization",
+                                        bearer),
+                                call(
+                                        0,
+                                        "DELETE",
+                                        path.formatted("export", old) + "&force=true",
+                                        "",
+                                        "Authorization",
+                                        bearer)))
+                .allSatisfy(answer -> assertThat(answer.body()).contains("STALE_REVISION"));
+        String now = cluster.admin().volume("late").revision().orElseThrow();
+        assertThat(
+                        call(
+                                        0,
+                                        "POST",
+                                        path.formatted("detach", now),
+                                        force,
+                                        "Authorization",
+                                        bearer)
+                                .statusCode())
+                .isLessThan(300);
+        cluster.closeClients();
     }
 
     private void awaitAudited(String actor, String... actions) {

@@ -2,6 +2,7 @@ package io.mirach.server.admin.console;
 
 import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.tls.Token;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -18,7 +19,7 @@ import java.util.regex.Pattern;
  * A node's signed word that a browser has proven a token. The token itself is not in it.
  *
  * @param trustVersion one that knows the token and the node
- * @param id distinguishes the sessions of one token
+ * @param id distinguishes the sessions of one token: when it began, and a random part
  * @param nodeKey the public key of the node that has signed, in hex
  * @param signature in hex
  */
@@ -28,11 +29,13 @@ public record Session(
     // The same key signs handshakes, and none of those begins like this.
     private static final String PURPOSE = "Mirach: a session of the console\n";
     private static final HexFormat HEX = HexFormat.of();
+    private static final int TIMED_ID_CHARS = 80;
+    private static final int RANK_CHARS = 32;
     private static final Pattern TEXT =
             Pattern.compile("(\\d{1,18})" + "\\.((?:[0-9a-f]{2}){32,128})".repeat(4));
 
     static Session signed(long trustVersion, String tokenDigest, KeyPair node) {
-        String id = Token.newSecret();
+        String id = HEX.toHexDigits(Scheduler.wallTimeMs()) + Token.newSecret();
         try {
             Signature signer = Signature.getInstance(ALGORITHM);
             signer.initSign(node.getPrivate());
@@ -68,6 +71,11 @@ public record Session(
 
     String text() {
         return trustVersion + "." + tokenDigest + "." + id + "." + nodeKey + "." + signature;
+    }
+
+    /** A short id that sorts after those of older sessions. Ids from before 0.7 have no time. */
+    String rank() {
+        return (id.length() == TIMED_ID_CHARS ? "1" : "0") + id.substring(0, RANK_CHARS);
     }
 
     String nodeKeyDigest() {

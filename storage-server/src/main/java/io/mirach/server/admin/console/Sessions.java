@@ -3,6 +3,7 @@ package io.mirach.server.admin.console;
 import io.javalin.http.Context;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Sha256;
+import io.mirach.server.security.Logouts;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
 import java.util.Collections;
@@ -10,11 +11,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Gives browsers their {@link Session}s as cookies, and judges them. Every node can judge every
- * session by its trust alone, also after a restart and without a meta leader. Thread-safe.
+ * session by its state-dir alone, also after a restart and without a meta leader. Thread-safe.
  */
 public final class Sessions {
     /** A cookie counts only with it. Forms, links and pages of other origins cannot send it. */
@@ -23,16 +23,15 @@ public final class Sessions {
     // Without a Path, a browser takes the folder of the request: /v1, under a proxy's path too.
     private static final String ATTRIBUTES = "; Secure; HttpOnly; SameSite=Strict";
     private static final int REMEMBERED = 4096;
-    private static final int LOGOUTS_PER_TOKEN = 256;
 
     private final Authenticator authenticator;
     private final Keyring keyring;
     // Digests of sessions. Checking a signature would cost more than most requests.
     private final Set<String> verified = newest(REMEMBERED);
-    // By the digests of their tokens, so that nobody's logouts displace another's.
-    private final Map<String, Set<String>> endedIds = new ConcurrentHashMap<>();
+    private final Logouts logouts;
 
-    public Sessions(Authenticator authenticator) {
+    public Sessions(Authenticator authenticator, Logouts logouts) {
+        this.logouts = logouts;
         this.authenticator = authenticator;
         this.keyring = authenticator.keyring();
     }
@@ -66,8 +65,7 @@ public final class Sessions {
         boolean holds =
                 holder.role().isUser()
                         && keyring.trust().orElseThrow().isNode(session.nodeKeyDigest())
-                        && !endedIds.getOrDefault(session.tokenDigest(), Set.of())
-                                .contains(session.id())
+                        && !logouts.hasEnded(session.tokenDigest(), session.rank())
                         && isSigned(session);
         return holds ? holder : Caller.stranger(address);
     }
@@ -89,7 +87,7 @@ public final class Sessions {
                 "Set-Cookie", cookieName().orElseThrow() + "=" + session.text() + ATTRIBUTES);
     }
 
-    /** Takes the cookie from the browser. While this node runs, it refuses copies too. */
+    /** Takes the cookie from the browser. All nodes refuse its copies too. */
     public void end(Context request) {
         shown(request)
                 .filter(session -> judge(session, "").role().isUser())
@@ -100,9 +98,11 @@ public final class Sessions {
     }
 
     void refuseCopies(Session ended) {
-        endedIds.keySet()
-                .removeIf(token -> !keyring.trust().orElseThrow().grants().containsKey(token));
-        endedIds.computeIfAbsent(ended.tokenDigest(), first -> newest(LOGOUTS_PER_TOKEN))
-                .add(ended.id());
+        keyring.trust()
+                .map(trust -> trust.grants().get(ended.tokenDigest()))
+                .ifPresent(
+                        token ->
+                                logouts.end(
+                                        ended.tokenDigest(), token.expiresAtMs(), ended.rank()));
     }
 }

@@ -19,6 +19,7 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.console.Session;
 import io.mirach.server.admin.console.Sessions;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.security.Logouts;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Token;
@@ -62,11 +63,11 @@ public final class ApiCallers {
     private final Places places;
     private final Sessions sessions;
 
-    public ApiCallers(Authenticator authenticator, String node, Places places) {
+    public ApiCallers(Authenticator authenticator, Logouts logouts, String node, Places places) {
         this.places = places;
         this.authenticator = authenticator;
         this.node = node;
-        this.sessions = new Sessions(authenticator);
+        this.sessions = new Sessions(authenticator, logouts);
     }
 
     /** After {@link #identify}. */

@@ -15,6 +15,7 @@ import io.mirach.raft.PeerConnections;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.dir.NodeIdentity;
 import io.mirach.server.security.Certificates;
+import io.mirach.server.security.Logouts;
 import io.mirach.server.security.RefusalLog;
 import io.mirach.server.time.ClusterClock;
 import io.mirach.tls.Authenticator;
@@ -46,7 +47,8 @@ public record NodeSecurity(
         Authenticator authenticator,
         RefusalLog refusals,
         List<String> hosts,
-        ClusterClock clock) {
+        ClusterClock clock,
+        Logouts logouts) {
     private static final String ENDPOINTS = "rekey-endpoints";
 
     /** Fails with INVALID_CONFIG or WRONG_CLUSTER. */
@@ -95,7 +97,8 @@ public record NodeSecurity(
                         .map(NodeAddress::host)
                         .distinct()
                         .toList(),
-                clock);
+                clock,
+                new Logouts(keyring, identity::level, clock::millis));
     }
 
     private static Keyring keyring(Path folder, NodeConfig config) {

@@ -6,6 +6,7 @@ import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
+import io.mirach.server.security.Logouts;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
 import io.mirach.tls.Pem;
@@ -45,7 +46,8 @@ class SessionsTest {
         sessions =
                 new Sessions(
                         new Authenticator(
-                                keyring, () -> true, (who, what, code) -> {}, () -> nowMs));
+                                keyring, () -> true, (who, what, code) -> {}, () -> nowMs),
+                        new Logouts(keyring, () -> 0, () -> nowMs));
         assertThat(roleOf(session.text())).isEqualTo(Role.VIEWER);
     }
 
@@ -90,8 +92,22 @@ class SessionsTest {
     void theLogoutsOfOthersReviveNoSession() {
         sessions.refuseCopies(session);
         for (int i = 0; i < 10_000; i++) {
-            sessions.refuseCopies(new Session(1, ADMIN, "id" + i, "", ""));
+            sessions.refuseCopies(new Session(1, ADMIN, Token.newSecret(), "", ""));
         }
         assertThat(roleOf(session.text())).isEqualTo(Role.STRANGER);
+    }
+
+    @Test
+    void manyLogoutsOfOneTokenReviveNoSessionAndEndNoNewerOne() {
+        sessions.refuseCopies(session);
+        for (long atMs = 0; atMs < 2 * Logouts.PER_TOKEN; atMs++) {
+            String id = "%016x".formatted(Long.MAX_VALUE / 2 + atMs) + Token.newSecret();
+            sessions.refuseCopies(new Session(1, VIEWER, id, "", ""));
+            String old = "%016x".formatted(atMs) + Token.newSecret();
+            sessions.refuseCopies(new Session(1, ADMIN, old, "", ""));
+        }
+
+        assertThat(roleOf(session.text())).isEqualTo(Role.STRANGER);
+        assertThat(roleOf(Session.signed(1, ADMIN, node).text())).isEqualTo(Role.ADMIN);
     }
 }

@@ -11,8 +11,10 @@ import io.javalin.http.HandlerType;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.Shares;
+import io.mirach.server.security.Logouts;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
+import io.mirach.tls.Keyring;
 import jakarta.servlet.DispatcherType;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -73,7 +75,12 @@ class WaitingTest {
                                                     "/*",
                                                     EnumSet.of(DispatcherType.REQUEST)));
                             config.routes.before(
-                                    new ApiCallers(Authenticator.open(), "node", places)::identify);
+                                    new ApiCallers(
+                                                    Authenticator.open(),
+                                                    new Logouts(Keyring.NONE, () -> 0, () -> 0),
+                                                    "node",
+                                                    places)
+                                            ::identify);
                             config.routes.post(
                                     ROUTE.path(),
                                     request -> {
@@ -84,7 +91,11 @@ class WaitingTest {
                             ErrorAnswers.install(
                                     config,
                                     List.of(ROUTE),
-                                    new ApiCallers(Authenticator.open(), "node", places));
+                                    new ApiCallers(
+                                            Authenticator.open(),
+                                            new Logouts(Keyring.NONE, () -> 0, () -> 0),
+                                            "node",
+                                            places));
                         })
                 .start("127.0.0.1", 0);
     }
