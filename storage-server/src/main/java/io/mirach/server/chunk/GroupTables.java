@@ -243,7 +243,7 @@ public final class GroupTables {
         return volumes.keySet().stream().filter(volume -> parentOf(volume).isEmpty());
     }
 
-    private Optional<VolumeId> parentOf(VolumeId volume) {
+    Optional<VolumeId> parentOf(VolumeId volume) {
         return Arrays.stream(own(volume).foreignParents())
                 .mapToObj(LayerId::new)
                 .flatMap(layer -> ownerOf(layer).stream())

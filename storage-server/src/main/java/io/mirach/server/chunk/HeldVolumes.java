@@ -31,12 +31,15 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
 
     /**
      * @param slotBits one bit for each slot that the group serves
+     * @param parent the volume that it reads from. Unlike the origin in {@code held}, this is also
+     *     known once the parent's snapshots are forgotten
      */
     public record Entry(
             VolumeId volume,
             long slotBits,
             HeldVolume held,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SlotState> moved) {
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<SlotState> moved,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<VolumeId> parent) {
         public SlotState slots() {
             return moved.orElse(SlotState.NEVER_MOVED);
         }
@@ -57,7 +60,8 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
                                 state.volume().slotBits(),
                                 held,
                                 Optional.of(state.volume().slots())
-                                        .filter(slots -> slots.version() != 0)));
+                                        .filter(slots -> slots.version() != 0),
+                                tables.parentOf(state.volume().volume())));
                 layers += held.restsOn().size() + (held.key().isPresent() ? LAYERS_PER_KEY : 0);
             }
         }

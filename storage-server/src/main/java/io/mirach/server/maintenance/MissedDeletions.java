@@ -5,9 +5,6 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.FutureFailure;
-import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.HeldVolumes;
@@ -23,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -35,8 +31,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Removes deleted volumes from the placement groups that still hold them, on the meta leader. A
  * late copy of an OpenVolume can bring one back. A recovered group may have missed deletions, and
- * the flattening of clones. Either would keep the parents from being deleted. It also has the slots
- * tidied that a group should not have. Thread-safe; never blocks.
+ * the flattening of clones, which is repeated. Either would keep the parents from being deleted or
+ * moved. It also has the slots tidied that a group should not have. Thread-safe; never blocks.
  */
 public final class MissedDeletions {
     private static final Logger LOG = LoggerFactory.getLogger(MissedDeletions.class);
@@ -211,68 +207,80 @@ public final class MissedDeletions {
                 && !known.image().orElseThrow().volumes().containsKey(volume);
     }
 
-    /** Completes with whether there was nothing to do. */
-    private CompletableFuture<Boolean> free(
-            MetaState known, PlacementGroup checked, List<HeldVolumes.Entry> held) {
-        ClusterImage current = known.image().orElseThrow();
-        PlacementGroupId group = checked.id();
-        List<VolumeId> deleted =
-                held.stream()
-                        .map(HeldVolumes.Entry::volume)
-                        .filter(volume -> wasDeleted(known, volume))
-                        // Clones are newer than their parents, and go first.
-                        .sorted(Comparator.reverseOrder())
-                        .toList();
-        CompletableFuture<Boolean> parentsAreFree = CompletableFuture.completedFuture(true);
-        for (int i = held.size() - 1; i >= 0; i--) {
-            HeldVolumes.Entry entry = held.get(i);
-            CompletableFuture<?> tidied = tidying.tidy(known, checked, entry);
-            parentsAreFree = parentsAreFree.thenCombine(tidied, (free, done) -> free);
-        }
-        for (VolumeId volume : deleted) {
-            LOG.info("{} still holds volume {}, which was deleted: it is removed", group, volume);
-            parentsAreFree =
-                    parentsAreFree.thenCompose(
-                            free -> drop(group, volume).thenApply(dropped -> free && dropped));
-        }
-        boolean waits =
-                checked.recovery().isPresent()
-                        && deleting(current).anyMatch(volume -> volume.slots().contains(group));
-        return parentsAreFree
-                .thenCompose(
-                        free ->
-                                free && !waits
-                                        ? CompletableFuture.completedFuture(null)
-                                        : flatten(current, group))
-                .thenApply(done -> deleted.isEmpty() && !waits);
-    }
-
-    /** Completes with false if another volume rests on it: a group never drops such a one. */
-    private CompletableFuture<Boolean> drop(PlacementGroupId group, VolumeId volume) {
-        return orders.apply(new GroupOrder.DropVolume(group, volume))
-                .thenApply(done -> true)
-                .exceptionally(
-                        failure -> {
-                            Throwable cause = FutureFailure.cause(failure);
-                            if (cause instanceof MirachException e
-                                    && e.code() == ErrorCode.CONFLICT) {
-                                return false;
-                            }
-                            throw new CompletionException(cause);
-                        });
-    }
-
-    /** Frees clones anew that the map has without a parent; no change for one that has none. */
-    private CompletableFuture<Void> flatten(ClusterImage current, PlacementGroupId group) {
-        return CompletableFuture.allOf(
-                current.volumes().values().stream()
-                        .filter(volume -> volume.state() == Volume.State.AVAILABLE)
+    /** Whether the map has freed a clone that still reads from its parent in a group. */
+    private static boolean missedFlatten(
+            MetaState known, PlacementGroupId group, HeldVolumes.Entry held) {
+        return held.parent().isPresent()
+                && known.recovery().map(MetaRecovery::stockTaken).orElse(true)
+                && known.image()
+                        .orElseThrow()
+                        .volumes()
+                        .find(held.volume())
+                        .filter(volume -> volume.state() != Volume.State.DELETING)
                         .filter(volume -> volume.origin().isEmpty())
                         .filter(volume -> volume.slots().contains(group))
-                        .map(volume -> new GroupOrder.Flatten(group, volume.id()))
-                        .map(orders)
-                        // It fails until all is copied, and is given again.
-                        .map(begun -> begun.handle((done, failure) -> done))
-                        .toArray(CompletableFuture[]::new));
+                        .isPresent();
+    }
+
+    /** Completes with whether there was nothing to do. */
+    private CompletableFuture<Boolean> free(
+            MetaState known, PlacementGroup group, List<HeldVolumes.Entry> held) {
+        // By parent, whether its clones are as the map has them. They are newer, and go first.
+        Map<VolumeId, CompletableFuture<Boolean>> clones = new HashMap<>();
+        CompletableFuture<Boolean> yes = CompletableFuture.completedFuture(true);
+        CompletableFuture<Boolean> clean = yes;
+        for (int i = held.size() - 1; i >= 0; i--) {
+            HeldVolumes.Entry entry = held.get(i);
+            CompletableFuture<Boolean> done =
+                    clones.getOrDefault(entry.volume(), yes)
+                            .thenCompose(inOrder -> catchUp(known, group, entry, inOrder));
+            entry.parent().ifPresent(parent -> clones.merge(parent, done, MissedDeletions::both));
+            boolean exists = !wasDeleted(known, entry.volume());
+            clean = both(clean, done.thenApply(inOrder -> inOrder && exists));
+        }
+        return clean;
+    }
+
+    private static CompletableFuture<Boolean> both(
+            CompletableFuture<Boolean> one, CompletableFuture<Boolean> other) {
+        return one.thenCombine(other, Boolean::logicalAnd);
+    }
+
+    /** Completes with whether the volume and its clones are as the map has them now. */
+    private CompletableFuture<Boolean> catchUp(
+            MetaState known, PlacementGroup group, HeldVolumes.Entry held, boolean clonesInOrder) {
+        VolumeId volume = held.volume();
+        if (wasDeleted(known, volume)) {
+            LOG.info(
+                    "{} still holds volume {}, which was deleted: it is removed",
+                    group.id(),
+                    volume);
+            // A group never drops a volume that another rests on.
+            return succeeds(orders.apply(new GroupOrder.DropVolume(group.id(), volume)));
+        }
+        // The order fails until all is copied.
+        CompletableFuture<Boolean> freed =
+                missedFlatten(known, group.id(), held)
+                        ? succeeds(orders.apply(new GroupOrder.Flatten(group.id(), volume)))
+                        : CompletableFuture.completedFuture(true);
+        return freed.thenCompose(
+                isFree -> {
+                    boolean inOrder = isFree && clonesInOrder;
+                    // A purge spares what a tied clone reads, so it waits for the flatten. But the
+                    // remains of a move pause that flatten.
+                    return inOrder || held.slots().phase().holdsLayers()
+                            ? succeeds(tidying.tidy(known, group, held))
+                                    .thenApply(tidied -> tidied && inOrder)
+                            : CompletableFuture.completedFuture(false);
+                });
+    }
+
+    private static CompletableFuture<Boolean> succeeds(CompletableFuture<?> step) {
+        return step.thenApply(done -> true)
+                .exceptionally(
+                        failure -> {
+                            LOG.debug("the next check repeats this", failure);
+                            return false;
+                        });
     }
 }

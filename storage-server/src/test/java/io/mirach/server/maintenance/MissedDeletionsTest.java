@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -16,6 +17,7 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
+import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.metadata.key.MasterKeys;
 import io.mirach.server.metadata.move.SlotMoves;
@@ -23,8 +25,10 @@ import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
 import io.mirach.server.placement.LeaderView;
 import io.mirach.server.probation.Ranks;
+import io.mirach.server.store.format.SlotState;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +45,9 @@ class MissedDeletionsTest {
 
     private final List<GroupOrder> orders = new ArrayList<>();
     private MetaState state = MetaFixtures.after(MetaFixtures.form());
+    private final Map<Long, Long> parents = new HashMap<>();
+    private final Map<Long, SlotState> states = new HashMap<>();
+    private final List<Long> tidied = new ArrayList<>();
     private long held = 4;
     private boolean refuses;
     private long nanos;
@@ -50,7 +57,8 @@ class MissedDeletionsTest {
                     this::answer,
                     this::log,
                     () -> nanos,
-                    (known, group, held) -> CompletableFuture.completedFuture(null));
+                    (known, group, entry) ->
+                            CompletableFuture.completedFuture(tidied.add(entry.volume().value())));
 
     @BeforeEach
     void createAndDelete() {
@@ -95,7 +103,11 @@ class MissedDeletionsTest {
                 new HeldVolumes(
                         List.of(
                                 new HeldVolumes.Entry(
-                                        new VolumeId(id), -1, null, Optional.empty())),
+                                        new VolumeId(id),
+                                        -1,
+                                        null,
+                                        Optional.ofNullable(states.get(id)),
+                                        Optional.ofNullable(parents.get(id)).map(VolumeId::new))),
                         id < held));
     }
 
@@ -205,15 +217,64 @@ class MissedDeletionsTest {
         assertThat(orders).containsExactly(drop(2));
     }
 
+    /** The map has freed volume 5, which the recovered group still has as a clone. */
+    private GroupOrder missFlattenOf(long parent) {
+        change(MetaFixtures.create("clone"));
+        change(new VolumeCommand.VolumeOpened(new VolumeId(5)));
+        recover();
+        held = 5;
+        parents.put(5L, parent);
+        refuses = true;
+        return new GroupOrder.Flatten(PG, new VolumeId(5));
+    }
+
     @Test
     void whatAVolumeOfTheMapStillRestsOnIsCopiedFirst() {
-        recover();
-        refuses = true;
-        held = 2;
+        GroupOrder flatten = missFlattenOf(2);
         tend();
-        assertThat(orders).containsExactly(drop(2), new GroupOrder.Flatten(PG, new VolumeId(1)));
+        assertThat(orders).containsSubsequence(flatten, drop(2));
+    }
+
+    @Test
+    void aMissedFlattenIsRepeatedAndNothingIsPurgedBeforeItEnds() {
+        GroupOrder flatten = missFlattenOf(1);
+        tend();
+        tend();
+        assertThat(orders).filteredOn(flatten::equals).hasSize(2);
+        assertThat(tidied).isEmpty();
+
         refuses = false;
         tend();
-        assertThat(orders).hasSize(3).endsWith(drop(2));
+        assertThat(tidied).containsExactly(5L, 1L);
+    }
+
+    @Test
+    void theRemainsOfAMoveDoNotPauseAMissedFlattenForEver() {
+        missFlattenOf(1);
+        states.put(1L, SlotState.of(7, SlotState.Phase.LEAVING, 1));
+        tend();
+        assertThat(tidied).containsExactly(1L);
+    }
+
+    @Test
+    void aCloneThatTheMapHasTooStaysTied() {
+        change(new SnapshotCommand.CreateSnapshot(new VolumeId(1), "base", 0, false));
+        Volume parent = image().volumes().get(new VolumeId(1));
+        long base = parent.snapshots().get(0).id();
+        change(new SnapshotCommand.LayerSealed(parent.id(), base));
+        change(
+                new VolumeCommand.CloneVolume(
+                        parent.id(),
+                        base,
+                        false,
+                        "clone",
+                        parent.sizeBytes(),
+                        0,
+                        Optional.empty()));
+        held = 5;
+        parents.put(5L, 1L);
+        tend();
+        assertThat(orders).containsExactly(drop(4), drop(3), drop(2));
+        assertThat(tidied).containsExactly(5L, 1L);
     }
 }

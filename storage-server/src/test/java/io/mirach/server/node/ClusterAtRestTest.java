@@ -188,6 +188,7 @@ class ClusterAtRestTest {
                                                                         VM1,
                                                                         -1,
                                                                         null,
+                                                                        Optional.empty(),
                                                                         Optional.empty())),
                                                         false)),
                                 this::order,
