@@ -29,6 +29,12 @@ public record HeldVolume(
         restsOn = Map.copyOf(restsOn);
     }
 
+    /** What the group would say after a flatten. */
+    public HeldVolume freed() {
+        return new HeldVolume(
+                extentBytes, sizeBytes, sizeVersion, head, restsOn, Optional.empty(), key);
+    }
+
     /** A group forgets a snapshot only by order. */
     boolean hasForgotten(long snapshot) {
         return snapshot < head.value() && !restsOn.containsKey(snapshot);

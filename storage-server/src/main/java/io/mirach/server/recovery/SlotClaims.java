@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
@@ -19,7 +20,7 @@ public final class SlotClaims {
      *     unless the target has opened
      * @param rank of two claims to a slot, the higher counts
      */
-    private record Claim(long servedBits, long frozenBits, long rank) {}
+    private record Claim(long servedBits, long frozenBits, long rank, Optional<VolumeId> parent) {}
 
     private final Map<VolumeId, Map<PlacementGroupId, Claim>> claims = new HashMap<>();
 
@@ -30,13 +31,13 @@ public final class SlotClaims {
         long frozenBits =
                 slots.phase() == SlotState.Phase.FROZEN
                         ? slots.movingBits()
-                        : entry.held()
-                                .origin()
-                                .map(origin -> of(origin.volume()).get(group))
+                        : entry.parent()
+                                .map(parent -> of(parent).get(group))
                                 .map(Claim::frozenBits)
                                 .orElse(0L);
         long rank = 2 * slots.version() + (slots.isOfTarget() ? 1 : 0);
-        of(entry.volume()).put(group, new Claim(entry.slotBits(), frozenBits, rank));
+        of(entry.volume())
+                .put(group, new Claim(entry.slotBits(), frozenBits, rank, entry.parent()));
     }
 
     private Map<PlacementGroupId, Claim> of(VolumeId volume) {
@@ -57,5 +58,25 @@ public final class SlotClaims {
             taken |= bits;
         }
         return owned;
+    }
+
+    /**
+     * Whether a group serves slots of a clone that the parent has left. A family moves as one, so
+     * the clone was flattened before, and that group has missed it.
+     */
+    public boolean isLeftBehind(VolumeId volume) {
+        Map<PlacementGroupId, Long> owned = slotBits(volume);
+        for (Map.Entry<PlacementGroupId, Claim> each : of(volume).entrySet()) {
+            Claim claim = each.getValue();
+            long own = claim.servedBits() & owned.getOrDefault(each.getKey(), 0L);
+            long ofParent =
+                    claim.parent()
+                            .map(parent -> slotBits(parent).getOrDefault(each.getKey(), 0L))
+                            .orElse(own);
+            if ((own & ~ofParent) != 0) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -42,6 +42,18 @@ public final class Stocktaking {
         Set<HeldVolume> of(VolumeId volume) {
             return held.computeIfAbsent(volume, id -> new LinkedHashSet<>());
         }
+
+        /** A clone that counts as tied gets its parent's slots, wherever its own blocks are. */
+        MetaCommand adoption(VolumeId volume) {
+            boolean wasFlattened = slots.isLeftBehind(volume);
+            return new RecoveryCommand.AdoptVolume(
+                    volume,
+                    slots.slotBits(volume),
+                    of(volume).stream()
+                            .map(each -> wasFlattened ? each.freed() : each)
+                            .distinct()
+                            .toList());
+        }
     }
 
     private final Function<HeldVolumes.Query, CompletableFuture<HeldVolumes>> groups;
@@ -110,16 +122,7 @@ public final class Stocktaking {
                 .filter(id -> id.value() < MetaGeneration.of(image.metaGroupId()))
                 .forEach(all::of);
         return inTurn(image.placementGroups().keySet(), group -> ask(group, 0, all))
-                .thenCompose(
-                        asked ->
-                                inTurn(
-                                        all.held().entrySet(),
-                                        each ->
-                                                logged(
-                                                        new RecoveryCommand.AdoptVolume(
-                                                                each.getKey(),
-                                                                all.slots().slotBits(each.getKey()),
-                                                                List.copyOf(each.getValue())))))
+                .thenCompose(asked -> inTurn(all.held().keySet(), id -> logged(all.adoption(id))))
                 .thenCompose(adopted -> logged(new RecoveryCommand.StockTaken()));
     }
 

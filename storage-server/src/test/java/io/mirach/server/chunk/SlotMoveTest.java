@@ -290,15 +290,40 @@ class SlotMoveTest extends TwoGroups {
         cutOver();
         ok(target, placing(0b110));
 
+        assertThat(Stream.of(VOLUME, CLONE).map(claims()::slotBits))
+                .containsOnly(
+                        Map.of(new PlacementGroupId(1), 0b001L, new PlacementGroupId(2), 0b110L));
+        assertThat(claims().isLeftBehind(CLONE)).isFalse();
+    }
+
+    private SlotClaims claims() {
         SlotClaims claims = new SlotClaims();
-        PlacementGroupId from = new PlacementGroupId(1);
-        PlacementGroupId to = new PlacementGroupId(2);
         HeldVolumes.of(source.machine.tables(), 0)
                 .volumes()
-                .forEach(each -> claims.add(from, each));
-        HeldVolumes.of(target.machine.tables(), 0).volumes().forEach(each -> claims.add(to, each));
-        assertThat(Stream.of(VOLUME, CLONE).map(claims::slotBits))
-                .containsOnly(Map.of(from, 0b001L, to, 0b110L));
+                .forEach(each -> claims.add(new PlacementGroupId(1), each));
+        HeldVolumes.of(target.machine.tables(), 0)
+                .volumes()
+                .forEach(each -> claims.add(new PlacementGroupId(2), each));
+        return claims;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCloneIsLeftBehindOnlyIfItsSourceHasMissedTheFreeze(boolean hasMissedIt) {
+        inBoth(() -> Commands.seal(HEAD, SECOND, HEAD.value()));
+        begin();
+        ok(target, pages().round());
+        ok(
+                target,
+                SlotCommandCodec.encode(
+                        new SlotCommand.Open(VOLUME, MOVE, pages().state().completeThrough())));
+        ok(source, opening(CLONE, CLONE_HEAD, Optional.of(HEAD.value()), 0, 1));
+        if (!hasMissedIt) {
+            freeze();
+        }
+
+        assertThat(claims().isLeftBehind(CLONE)).isEqualTo(hasMissedIt);
+        assertThat(claims().isLeftBehind(VOLUME)).isFalse();
     }
 
     @Test
