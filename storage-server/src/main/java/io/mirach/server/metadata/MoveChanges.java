@@ -188,13 +188,16 @@ public final class MoveChanges {
                     move.phase().isShared()
                             || move.phase() == SlotMove.Phase.STOPPING
                             || wasCancelled;
+            // Its owner may be lost too, and be recovered later.
+            boolean isUnconfirmed = move.phase() == SlotMove.Phase.CONFIRMING;
+            boolean mayLose =
+                    isUnconfirmed ? move.owner(root).equals(recovered) : isOpen && isOfMove;
             moves =
-                    isOpen
+                    isOpen || isUnconfirmed
                             ? moves.with(move.in(SlotMove.Phase.STOPPING, image.version()))
                             : PoolChanges.withoutFinished(
                                     moves.withoutMove(move.root()), image, move.root());
-            for (Volume volume :
-                    isOpen && isOfMove ? SlotMoves.family(image, root.id()) : List.<Volume>of()) {
+            for (Volume volume : mayLose ? SlotMoves.family(image, root.id()) : List.<Volume>of()) {
                 moves =
                         moves.withInterrupted(
                                 moves.interrupted()

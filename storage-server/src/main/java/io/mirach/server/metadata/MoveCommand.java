@@ -61,6 +61,13 @@ public sealed interface MoveCommand extends MetaCommand {
         }
 
         @Override
+        public int level() {
+            return to.equals(Optional.of(SlotMove.Phase.CONFIRMING))
+                    ? ClusterLevel.SAFE_DEFAULTS
+                    : ClusterLevel.MOVES;
+        }
+
+        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return MoveChanges.advance(state, image, this);
         }

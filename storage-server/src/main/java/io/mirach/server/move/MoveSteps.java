@@ -38,6 +38,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -82,6 +83,8 @@ final class MoveSteps {
             case DECIDED ->
                     tend(image, move, Goal.CUT_OVER)
                             .thenCompose(progress -> release(move, progress));
+            case CONFIRMING ->
+                    confirm(image, move).thenCompose(placed -> advance(move, Phase.ENDING));
             case ENDING ->
                     end(image, move)
                             .thenCompose(
@@ -102,11 +105,15 @@ final class MoveSteps {
         };
     }
 
+    private CompletableFuture<Void> confirm(ClusterImage image, SlotMove move) {
+        Volume root = requireNonNull(image.volumes().get(move.root()));
+        return place(Address.of(image, move.owner(root)), root, move.changedIn(), true);
+    }
+
     /** The other copy goes only when the owner of the slots has shown that it is still there. */
     private CompletableFuture<Void> end(ClusterImage image, SlotMove move) {
         Volume root = requireNonNull(image.volumes().get(move.root()));
-        PlacementGroupId owner = root.slots().get(Long.numberOfTrailingZeros(move.slotBits()));
-        return place(Address.of(image, owner), root, move.changedIn(), true)
+        return confirm(image, move)
                 .thenCompose(
                         placed ->
                                 inBoth(
@@ -240,7 +247,7 @@ final class MoveSteps {
     private CompletableFuture<Void> release(SlotMove move, Progress progress) {
         notes.arrived(move);
         if (progress.stage() == Stage.DONE) {
-            return advance(move, Phase.ENDING);
+            return advance(move, Phase.afterCopying(meta.state().level()));
         }
         return progress.stage() == Stage.DIFFERS && isRealDifference(move, progress)
                 ? advance(move, Phase.DIFFERS)
@@ -290,7 +297,7 @@ final class MoveSteps {
 
     CompletableFuture<Void> cancel(SlotMove move, @Nullable String why) {
         notes.setBack(move.root(), String.valueOf(why));
-        return advance(move, Phase.ENDING)
+        return advance(move, Phase.afterCopying(meta.state().level()))
                 .thenRun(
                         () ->
                                 LOG.info(
@@ -332,50 +339,75 @@ final class MoveSteps {
                 at.raftGroupId());
     }
 
+    private CompletableFuture<Void> stop(ClusterImage image, SlotMove move) {
+        List<UUID> asked =
+                move.groups().stream()
+                        .map(group -> Address.of(image, group).raftGroupId())
+                        .toList();
+        return bestCopy(image, move)
+                .thenCompose(
+                        owner ->
+                                log(
+                                        new UnlessRecovered(
+                                                asked,
+                                                MoveCommand.AdvanceMove.ending(
+                                                        move, Optional.of(owner)))));
+    }
+
     /**
      * The target has the slots if it has opened them. Else the source has all that was
-     * acknowledged, unless that was recovered.
+     * acknowledged, unless that was recovered. A source gets them only once it has answered: it may
+     * be lost, and await its own recovery.
      */
-    private CompletableFuture<Void> stop(ClusterImage image, SlotMove move) {
-        Address source = Address.of(image, move.source());
-        // A recovered log goes on behind all that its survivor had.
-        CompletableFuture<Long> sourceIndex =
-                source.raftGroupId().equals(move.sourceRaftGroup())
-                        ? CompletableFuture.completedFuture(Long.MAX_VALUE)
-                        : starts.survey(image, move.source(), Optional.of(move.root()))
-                                .thenApply(Surveyed::index);
-        return sourceIndex
+    private CompletableFuture<PlacementGroupId> bestCopy(ClusterImage image, SlotMove move) {
+        boolean isRecovered =
+                !Address.of(image, move.source()).raftGroupId().equals(move.sourceRaftGroup());
+        Volume root = requireNonNull(image.volumes().get(move.root()));
+        if (!isRecovered && move.owner(root).equals(move.source())) {
+            return survey(image, move, move.source()).thenApply(answered -> move.source());
+        }
+        // Unlike a list of volumes, a survey names the Raft group that it is for.
+        return survey(image, move, move.target())
+                .thenCompose(answered -> hasOpened(move))
+                .thenCompose(
+                        opened ->
+                                opened
+                                        ? CompletableFuture.completedFuture(true)
+                                        : stopTarget(image, move, isRecovered)
+                                                .thenCompose(stopped -> hasOpened(move)))
+                .thenApply(opened -> opened ? move.target() : move.source());
+    }
+
+    private CompletableFuture<Void> stopTarget(
+            ClusterImage image, SlotMove move, boolean sourceIsRecovered) {
+        return survey(image, move, move.source())
+                // A recovered log goes on behind all that its survivor had.
+                .thenApply(source -> sourceIsRecovered ? source.index() : Long.MAX_VALUE)
                 .thenCompose(
                         index ->
                                 order(
                                         image,
                                         move,
                                         new SlotOrder.StopMoves(
-                                                move.target(), move.id(), move.id(), index)))
-                .thenCompose(
-                        stopped ->
-                                groups.volumes(
-                                        new HeldVolumes.Query(
-                                                move.target(), move.root().value() - 1)))
-                .thenCompose(
-                        held ->
-                                log(
-                                        new UnlessRecovered(
-                                                List.of(
-                                                        Address.of(image, move.target())
-                                                                .raftGroupId()),
-                                                MoveCommand.AdvanceMove.ending(
-                                                        move,
-                                                        Optional.of(
-                                                                hasOpened(held, move)
-                                                                        ? move.target()
-                                                                        : move.source())))));
+                                                move.target(), move.id(), move.id(), index)));
     }
 
-    private static boolean hasOpened(HeldVolumes held, SlotMove move) {
-        return held.volumes().stream()
-                .filter(entry -> entry.volume().equals(move.root()))
-                .anyMatch(entry -> entry.slots().is(move.id(), SlotState.Phase.OPENED));
+    private CompletableFuture<Surveyed> survey(
+            ClusterImage image, SlotMove move, PlacementGroupId group) {
+        return starts.survey(image, group, Optional.of(move.root()));
+    }
+
+    /** At an older version, a recovered target serves what it had before an earlier move. */
+    private CompletableFuture<Boolean> hasOpened(SlotMove move) {
+        return groups.volumes(new HeldVolumes.Query(move.target(), move.root().value() - 1))
+                .thenApply(
+                        held ->
+                                held.volumes().stream()
+                                        .filter(entry -> entry.volume().equals(move.root()))
+                                        .filter(entry -> entry.slots().version() >= move.id())
+                                        .anyMatch(
+                                                entry ->
+                                                        (entry.slotBits() & move.slotBits()) != 0));
     }
 
     /** Removes a retired group from the map, if its own tables have nothing left either. */

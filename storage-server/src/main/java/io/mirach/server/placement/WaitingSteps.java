@@ -22,7 +22,7 @@ public final class WaitingSteps {
                                             // knows who has the slots.
                                             case JOINING, STOPPING -> true;
                                             case COPYING, DECIDED -> changesVersions(step);
-                                            case ENDING, DIFFERS -> false;
+                                            case CONFIRMING, ENDING, DIFFERS -> false;
                                         });
     }
 

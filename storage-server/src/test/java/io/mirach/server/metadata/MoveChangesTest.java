@@ -243,6 +243,48 @@ class MoveChangesTest {
     }
 
     @Test
+    void aCancelledMoveOutlastsTheRecoveryOfAnotherGroupOfItsVolume() {
+        log(beginning(SOURCE, TARGET, 0b10));
+        finish();
+        log(new MoveCommand.ChangePool(DB, "other", false, false, 0, 0));
+        log(beginning(SOURCE, inOtherPool, 0b100));
+        advance(Phase.COPYING, Phase.CONFIRMING);
+        recover(TARGET);
+
+        assertThat(move().phase()).isEqualTo(Phase.STOPPING);
+    }
+
+    @Test
+    void aTargetThatIsRecoveredBeforeItHasConfirmedMayLoseTheSlotsAgain() {
+        log(beginning(SOURCE, TARGET, SlotBits.ALL));
+        advance(Phase.COPYING, Phase.DECIDED, Phase.CONFIRMING);
+        recover(TARGET);
+        log(MoveCommand.AdvanceMove.ending(move(), Optional.of(SOURCE)));
+
+        assertThat(volume(DB).slots()).containsOnly(SOURCE);
+        assertThat(RecoveryHold.of(state).covers(volume(DB))).isTrue();
+    }
+
+    @Test
+    void theRecoveryOfAReleasedSourceKeepsItsCopyInReachAndDetachesNobody() {
+        log(beginning(SOURCE, TARGET, SlotBits.ALL));
+        advance(Phase.COPYING, Phase.DECIDED, Phase.CONFIRMING);
+        recover(SOURCE);
+
+        assertThat(move().phase()).isEqualTo(Phase.STOPPING);
+        assertThat(volume(DB).state()).isEqualTo(Volume.State.AVAILABLE);
+        assertThat(RecoveryHold.of(state).covers(volume(DB))).isFalse();
+    }
+
+    @Test
+    void noMoveAwaitsAConfirmationBelowLevel7() {
+        log(beginning(SOURCE, TARGET, SlotBits.ALL));
+
+        assertThat(Phase.afterCopying(new ClusterLevel(6, 7))).isEqualTo(Phase.ENDING);
+        assertThat(MoveCommand.AdvanceMove.of(move(), Phase.CONFIRMING).level()).isEqualTo(7);
+    }
+
+    @Test
     void aCopyThatDifferedOutlastsARecovery() {
         log(beginning(SOURCE, TARGET, SlotBits.ALL));
         advance(Phase.COPYING, Phase.DECIDED, Phase.DIFFERS);

@@ -73,7 +73,7 @@ public record MoveReport(MetaState state, MoveNotes notes) {
                 switch (move.phase()) {
                     case JOINING, COPYING -> SlotMovesView.Stage.COPYING;
                     case DECIDED -> SlotMovesView.Stage.SWITCHING;
-                    case ENDING, STOPPING -> SlotMovesView.Stage.CLEANING;
+                    case CONFIRMING, ENDING, STOPPING -> SlotMovesView.Stage.CLEANING;
                     case DIFFERS -> SlotMovesView.Stage.DIFFERS;
                 };
         return new SlotMovesView.Slots(

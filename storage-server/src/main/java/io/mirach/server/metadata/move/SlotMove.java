@@ -1,6 +1,8 @@
 package io.mirach.server.metadata.move;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import java.util.List;
 import java.util.UUID;
@@ -39,12 +41,22 @@ public record SlotMove(
         COPYING,
         /** The map names the target. */
         DECIDED,
-        /** The groups delete what they do not serve, after a release or a cancellation. */
+        /**
+         * After a release or a cancellation, the owner of the slots has yet to confirm that it has
+         * them. The other copy stays, and a recovery may still use it. From level 7 on.
+         */
+        CONFIRMING,
+        /** The groups delete what they do not serve. */
         ENDING,
         /** After the cutover the two copies differed, so the source keeps its own. */
         DIFFERS,
-        /** A recovery has interrupted it. The target says who has the slots. */
+        /** A recovery has interrupted it. Its groups say who has the slots. */
         STOPPING;
+
+        /** What follows a release or a cancellation. */
+        public static Phase afterCopying(ClusterLevel level) {
+            return level.inForce() >= ClusterLevel.SAFE_DEFAULTS ? CONFIRMING : ENDING;
+        }
 
         public boolean canBeCancelled() {
             return this == JOINING || this == COPYING;
@@ -69,6 +81,11 @@ public record SlotMove(
                 bytes,
                 next,
                 mapVersion);
+    }
+
+    /** The one of its groups that the map names for the slots. */
+    public PlacementGroupId owner(Volume ofRoot) {
+        return ofRoot.slots().get(Long.numberOfTrailingZeros(slotBits));
     }
 
     public List<PlacementGroupId> groups() {
