@@ -56,7 +56,7 @@ public final class VolumeHeads implements NewHeads {
     public record Striping(List<PlacementGroupId> slots, int extentBytes) {}
 
     /** Volumes that the map does not have are left out. */
-    record Answer(List<Head> heads) {}
+    record Answer(List<Head> heads, Optional<Long> mapVersion) {}
 
     private final ClusterMap map;
     private final NodeAddresses addresses;
@@ -98,6 +98,25 @@ public final class VolumeHeads implements NewHeads {
                                                                 "the slots of "
                                                                         + volume
                                                                         + " are not known here")));
+    }
+
+    /**
+     * Whether a volume has no slot in a group. Fails unless the map that says so is as new as this
+     * node's topology.
+     */
+    public CompletableFuture<Boolean> liesOutside(VolumeId volume, PlacementGroupId group) {
+        long least = map.topology().version();
+        return ask(new Query(List.of(volume), Optional.empty(), Optional.of(true)))
+                .thenApply(
+                        answer -> {
+                            if (answer.mapVersion().orElse(least) < least) {
+                                throw new MirachException(
+                                        ErrorCode.STALE_MAP, "that member of the meta group lags");
+                            }
+                            return answer.heads().stream()
+                                    .flatMap(head -> head.striping().stream())
+                                    .anyMatch(striping -> !striping.slots().contains(group));
+                        });
     }
 
     /** The names of those of the volumes that there are. */
@@ -158,7 +177,8 @@ public final class VolumeHeads implements NewHeads {
                                 new Answer(
                                         volumes(image, query)
                                                 .map(volume -> head(volume, query))
-                                                .toList()));
+                                                .toList(),
+                                        Optional.of(image.version())));
     }
 
     private static Stream<Volume> volumes(ClusterImage image, Query query) {

@@ -16,6 +16,7 @@ import io.mirach.server.maintenance.Digests;
 import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.move.MissedMoves;
 import io.mirach.server.move.MoveWorker;
 import io.mirach.server.move.ReleasedReaders;
 import io.mirach.server.node.config.NodeConfig;
@@ -172,6 +173,8 @@ final class ReplicaServices {
         HostedGroups hosted = groups.orElseThrow();
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
         handlers.putAll(chunks.handlers(metrics.volumes(links.map(), heads, threads.map)));
+        handlers.replaceAll(
+                new MissedMoves(links.map()::topology, heads::liesOutside)::redirecting);
         handlers.compute(Opcode.READ, (opcode, local) -> releasedReaders.reads(local));
         handlers.compute(Opcode.BLOCK_STATUS, (opcode, local) -> releasedReaders.statuses(local));
         handlers.putAll(moves.handlers());

@@ -22,6 +22,11 @@ public record BlockUse(long volume, long epoch, long base) {
                 || opcode == Opcode.BLOCK_STATUS;
     }
 
+    /** The placement group of a request that {@link #of} accepts. Borrows the body likewise. */
+    public static int groupOf(ByteBuf body) {
+        return body.getInt(body.readerIndex() + 1);
+    }
+
     /** Borrows the body, and moves no index. Empty if it is too short. */
     public static Optional<BlockUse> of(Opcode opcode, ByteBuf body) {
         if (!body.isReadable(EPOCH_AT + Long.BYTES)) {
