@@ -11,11 +11,13 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.ReservationsView;
 import io.mirach.admin.ReservationsView.RegistrantView;
 import io.mirach.admin.VolumeView;
+import io.mirach.backup.key.KeyWrapper;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Reservations;
+import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeOption;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -55,7 +57,8 @@ class ReleasedDataIT {
         "40e2c826, 2",
         "40e3af86, 3",
         "d098770d, 4",
-        "63907989, 5"
+        "63907989, 5",
+        "ac9cba74, 6"
     })
     void dataDirsExportFilesAndBackupsGiveWhatWasWritten(String release, int level)
             throws Exception {
@@ -69,22 +72,20 @@ class ReleasedDataIT {
             if (level == 0) {
                 keepRaftAddresses(cluster, turn);
             }
-            if (level == 3) {
-                startClosed(cluster);
-            } else {
-                cluster.startAll();
-            }
-            awaitHealthy(cluster, cluster.admin());
-            assertThat(cluster.admin().status().upgrade().orElseThrow().level()).isEqualTo(level);
-            endpoints = String.join(",", cluster.httpAddresses());
+            AdminClient admin = start(cluster, level);
+            assertThat(admin.status().upgrade().orElseThrow().level()).isEqualTo(level);
             List<String> images = List.of(folder.resolve("images").toFile().list());
             assertThat(images).contains("db", "db@first", "db@second", "clone");
             for (String volume : images) {
-                mirach("volume", "export", volume, path("read.raw"));
+                mirach("volume", "export", volume, path("read.raw"), "--unencrypted");
                 assertRead(volume);
             }
             if (level >= 5) {
-                assertWhatLevelFiveAdded(cluster.admin(), end);
+                assertWhatLevelFiveAdded(admin, end);
+            }
+            if (level >= 6) {
+                assertThat(images).contains("moved", "secret");
+                assertWhatLevelSixAdded(admin);
             }
             mirach("pg", "verify", "all");
 
@@ -123,20 +124,42 @@ class ReleasedDataIT {
         }
     }
 
-    /** Ends with authentication relaxed, because the sample's tokens and certificates expire. */
-    private void startClosed(InProcessCluster cluster) throws IOException {
+    private AdminClient start(InProcessCluster cluster, int level) throws IOException {
+        if (level >= 6) {
+            // Encrypted projects need authentication, so root does all through the admin socket.
+            return startClosed(
+                    cluster, Optional.of(new ExportedVaultKey(folder.resolve("master.aes"))));
+        }
+        if (level == 3) {
+            startClosed(cluster, Optional.empty());
+            // The sample's tokens and certificates expire.
+            mirach("cluster", "relax-auth");
+            for (int node = 0; node < cluster.size(); node++) {
+                eventually(cluster.admin(node)::volumes);
+            }
+        } else {
+            cluster.startAll();
+        }
+        awaitHealthy(cluster, cluster.admin());
+        endpoints = String.join(",", cluster.httpAddresses());
+        return cluster.admin();
+    }
+
+    private AdminClient startClosed(InProcessCluster cluster, Optional<KeyWrapper> vault)
+            throws IOException {
         for (int node = 0; node < cluster.size(); node++) {
             SecurityConfig stored =
                     new SecurityConfig(
                             Optional.of(folder.resolve("state-" + (node + 1))),
                             Optional.empty(),
-                            Optional.empty());
+                            vault);
             cluster.reconfigure(
                     node, config -> NodeDraft.edited(config, draft -> draft.security = stored));
         }
         cluster.startAll();
         Path socket = folder.resolve("state-1/admin.sock");
-        awaitHealthy(cluster, AdminClient.ofSocket(socket));
+        AdminClient root = AdminClient.ofSocket(socket);
+        awaitHealthy(cluster, root);
         endpoints = "unix:" + socket;
         assertThatThrownBy(() -> cluster.admin().volumes())
                 .isInstanceOfSatisfying(
@@ -145,10 +168,7 @@ class ReleasedDataIT {
         assertThat(mirach("access", "ls")).contains("open", "node-3");
         assertThat(mirach("audit", "show", "--volume", "db")).contains("alice", "/protection");
         mirach("audit", "verify");
-        mirach("cluster", "relax-auth");
-        for (int node = 0; node < cluster.size(); node++) {
-            eventually(cluster.admin(node)::volumes);
-        }
+        return root;
     }
 
     /** Groups serve before the map takes new addresses: the former ones must fall silent first. */
@@ -186,6 +206,13 @@ class ReleasedDataIT {
                 .containsExactly(HOSTS + "secret");
         assertThat(mirach("backup", "policy", "ls")).contains("tag backup=gold", "every 1d for 7d");
         assertThat(mirach("events", "--until", end.toString())).contains("NODE_RESTARTED");
+    }
+
+    private void assertWhatLevelSixAdded(AdminClient admin) {
+        assertThat(VolumeKey.of(admin.volume("secret").options())).isPresent();
+        assertThat(mirach("pool", "ls")).contains("default").doesNotContain("leaving");
+        assertThat(mirach("alert", "ls")).contains("chat");
+        assertThat(mirach("backup", "policy", "ls", "-o", "json")).contains("2592000000");
     }
 
     /** Events after this time are the test's own. Tar keeps whole seconds. */

@@ -58,7 +58,7 @@ class OfferedClassesTest {
                     List.of(
                             "io.mirach.admin.CreateVolumeRequest.extentBytes: METHOD_RETURN_TYPE_CHANGED"));
 
-    private static final String LATEST = "63907989";
+    private static final String LATEST = "ac9cba74";
 
     // Types that are meant for other programs, and that the latest release lacks.
     private static final Set<String> NEWLY_OFFERED = Set.of();
@@ -80,7 +80,7 @@ class OfferedClassesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"1b2df19", "40e3af86", "d098770d", LATEST})
+    @ValueSource(strings = {"1b2df19", "40e3af86", "d098770d", "63907989", LATEST})
     void allThatAReleaseOfferedIsStillThere(String release) throws Exception {
         Path released = jarOf(release);
         Set<String> offered = offeredBy(released);

@@ -91,7 +91,7 @@ class BackupFormatTest {
 
     /** {@code ReleasedDataIT} restores the same backups with the product. */
     @ParameterizedTest
-    @ValueSource(strings = {"d098770d", "63907989"})
+    @ValueSource(strings = {"d098770d", "63907989", "ac9cba74"})
     void pythonRestoresWhatAReleaseWrote(String release) throws IOException, InterruptedException {
         String sample = "../storage-server/src/test/resources/released/" + release + ".tar.gz";
         String written = "images/db@second";
