@@ -83,8 +83,15 @@ final class GatewayExports implements ExportCatalog {
                     } else if (now != null && now.lifecycle().size().reconnect()) {
                         volume.reconnectFor(now.sizeBytes());
                     }
+                    volume.migrating(isMigrating(image.accessTo(id)));
                 });
         forgetIdle(image);
+    }
+
+    private boolean isMigrating(VolumeAccess access) {
+        return access.migration()
+                .filter(m -> m.from().equals(gateway) || m.to().equals(gateway))
+                .isPresent();
     }
 
     private void forgetIdle(ClusterImage image) {
@@ -169,6 +176,7 @@ final class GatewayExports implements ExportCatalog {
                         "giving back {}, held since {} by a former life of this gateway",
                         volume.name(),
                         attachment.epoch());
+                served(volume).migrating(isMigrating(access));
                 served(volume).resumeAndRelease(attachment.mode());
             }
         }

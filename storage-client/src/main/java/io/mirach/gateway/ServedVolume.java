@@ -48,6 +48,9 @@ final class ServedVolume {
     /** Fenced while ordered: only a new order attaches it again. */
     private boolean fenced;
 
+    /** Whether this gateway is one side of a live migration, by the last map that it followed. */
+    private boolean migrating;
+
     /** The current attachment, or the one being made; null if there is none. */
     private CompletableFuture<AttachedVolume> attachment;
 
@@ -91,6 +94,18 @@ final class ServedVolume {
         mode = wanted;
         LOG.info("assigned to serve {} {}", name, wanted);
         ensureAttached(mode).thenRun(served);
+    }
+
+    /**
+     * During a migration the attachment outlasts its sessions. Giving it back would leave the
+     * volume to the other side, while the guest may only be reconnecting.
+     */
+    synchronized void migrating(boolean now) {
+        boolean ended = migrating && !now;
+        migrating = now;
+        if (ended) {
+            releaseIfUnused();
+        }
     }
 
     synchronized Optional<GatewayRun.Served> serving() {
@@ -216,7 +231,7 @@ final class ServedVolume {
     }
 
     private void releaseIfUnused() {
-        if (!ordered && isUnused() && attachment != null) {
+        if (!ordered && !migrating && isUnused() && attachment != null) {
             release();
         }
     }
@@ -277,7 +292,13 @@ final class ServedVolume {
                 reason == null
                         ? new MirachException(ErrorCode.NOT_ATTACHED, name + " was detached")
                         : FutureFailure.named(reason);
-        if (cause.code() == ErrorCode.FENCED) {
+        if (cause.code() == ErrorCode.FENCED && migrating) {
+            LOG.info(
+                    "the migration of {} has ended on the other side: {}",
+                    name,
+                    cause.getMessage());
+            fenced = ordered;
+        } else if (cause.code() == ErrorCode.FENCED) {
             LOG.error(
                     "{} is fenced: it was taken from this gateway. Its export and {} sessions are"
                             + " closed: {}",
@@ -338,9 +359,12 @@ final class ServedVolume {
                                 });
     }
 
-    /** At shutdown, after the sessions: detaches unless ordered, and tells when that is over. */
+    /**
+     * At shutdown, after the sessions: detaches unless ordered or migrating, and tells when that is
+     * over.
+     */
     synchronized CompletableFuture<Void> settle() {
-        if (!ordered && attachment != null) {
+        if (!ordered && !migrating && attachment != null) {
             release();
         }
         return released;

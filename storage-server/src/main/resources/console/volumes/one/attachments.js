@@ -51,8 +51,7 @@ function holder(volume, gateway) {
       ),
       actionButton(detach([{ volume, gateway, ordered: !!ordered }]), "small"),
     ),
-    held?.migration &&
-      note(`Migrating from ${held.migration.from} to ${held.migration.to}, ${age(held.migration.leftMs)} left`),
+    held?.migration && note(`Migrating from ${held.migration.from} to ${held.migration.to}`),
     nbdUris.map((uri) => snippet(uri, "address")),
   );
 }

@@ -230,26 +230,32 @@ class AttachmentIT {
     }
 
     @Test
-    void aMigrationHasTwoWritersForItsWindow() throws Exception {
+    void aMigrationEndsByTheDestinationsFirstWriteAndNotByTime() throws Exception {
         String name = newVolume();
         MirachClient source = cluster.client("gw-1");
         MirachClient target = cluster.client("gw-2");
         AttachedVolume from = attach(source, name, Mode.READ_WRITE);
+        AttachOptions migrating = AttachOptions.migrating(Duration.ofMillis(1));
         // Called off: the first goes on.
-        AttachedVolume calledOff =
-                attach(target, name, AttachOptions.migrating(Duration.ofSeconds(60)));
+        AttachedVolume calledOff = attach(target, name, migrating);
         write(from, 1, 1);
-        write(calledOff, 1, 2);
-        assertThat(read(from, 1)).isEqualTo(2);
         calledOff.detach().get(60, TimeUnit.SECONDS);
-        write(from, 1, 3);
+        write(from, 1, 2);
 
-        AttachedVolume to = attach(target, name, AttachOptions.migrating(Duration.ofSeconds(2)));
+        AttachedVolume to = attach(target, name, migrating);
         assertFails(cluster.client("gw-3").attach(name, Mode.READ_WRITE), ErrorCode.VOLUME_IN_USE);
+        await().during(Duration.ofSeconds(3))
+                .atMost(SOON)
+                .until(() -> cluster.admin().volume(name).attachments().size() == 2);
+        write(from, 1, 3);
+        assertThat(read(to, 1)).isEqualTo(3);
+        to.flush().get(60, TimeUnit.SECONDS);
+        write(from, 1, 4);
+
         write(to, 2, 4);
-        assertFenced(from, "the window of its migration to gateway gw-2 is over");
+        assertThat(cluster.admin().volume(name).attachments()).hasSize(1);
+        assertFenced(from, "its guest has migrated to gateway gw-2");
         write(to, 1, 5);
-        await().atMost(SOON).until(() -> cluster.admin().volume(name).attachments().size() == 1);
         assertThat(read(to, 1)).isEqualTo(5);
     }
 

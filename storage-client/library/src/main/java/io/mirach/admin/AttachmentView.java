@@ -36,8 +36,8 @@ public record AttachmentView(
     /**
      * A live migration under way.
      *
-     * @param from the gateway that is revoked at its end
-     * @param leftMs until then
+     * @param from the gateway, or the NQN of the host, that the other's first write fences
+     * @param leftMs always 0, since a migration has no time limit
      */
     public record MigrationView(String from, String to, long leftMs) {}
 

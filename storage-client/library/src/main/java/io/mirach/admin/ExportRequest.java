@@ -13,8 +13,8 @@ import java.util.Optional;
  * @param gateway its name; may be left out if there is only one
  * @param mode READ_WRITE if left out
  * @param force take the volume from whoever is in the way, at once; may be left out
- * @param migrationWindowMs let the present holder go on for so long beside it, for a live
- *     migration; may be left out
+ * @param migrationWindowMs any positive number for a live migration: the present holder goes on
+ *     until the first write through this gateway. May be left out
  * @param audience who alone may open it; may be left out
  */
 public record ExportRequest(

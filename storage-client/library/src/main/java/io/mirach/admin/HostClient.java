@@ -49,6 +49,30 @@ public final class HostClient {
                 HostOrderView.class);
     }
 
+    /**
+     * Maps exclusively, but beside the one host that has the volume: the new host's first write
+     * fences that one. UNSUPPORTED_VERSION below level 7.
+     */
+    public HostOrderView migrate(String volume, HostOrderRequest request, Duration patience) {
+        AdminCall order =
+                VolumeAdminCalls.migrateHost(volume, request)
+                        .with("wait", patience.toSeconds() + "s");
+        try {
+            return amongOthers(volume, seen -> calls.one(order.asOf(seen), HostOrderView.class));
+        } catch (MirachException e) {
+            // Released nodes have no code of its own for a field that they do not know.
+            if (e.code() == ErrorCode.INVALID_ARGUMENT
+                    && String.valueOf(e.getMessage()).contains("'migrate' is unknown")) {
+                throw new MirachException(
+                                ErrorCode.UNSUPPORTED_VERSION,
+                                "the cluster's release cannot migrate a mapping",
+                                e)
+                        .withRemedy("upgrade all nodes, then run 'mirach cluster upgrade'");
+            }
+            throw e;
+        }
+    }
+
     /** Returns once the host is fenced in every placement group, whatever order it has, or none. */
     public void withdraw(String volume, String host) {
         AdminCall withdrawal = VolumeAdminCalls.withdrawHost(volume, host);

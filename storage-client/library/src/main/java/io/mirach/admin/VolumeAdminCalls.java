@@ -1,5 +1,6 @@
 package io.mirach.admin;
 
+import io.mirach.admin.host.MappingRequest;
 import io.mirach.model.HostOrder;
 import io.mirach.model.Project;
 import io.mirach.model.SnapshotName;
@@ -111,6 +112,11 @@ public final class VolumeAdminCalls {
 
     public static AdminCall orderHost(String volume, HostOrderRequest request) {
         return AdminCall.post(Routes.path(Routes.VOLUME_HOSTS, volume), request);
+    }
+
+    public static AdminCall migrateHost(String volume, HostOrderRequest request) {
+        return AdminCall.post(
+                Routes.path(Routes.VOLUME_HOSTS, volume), MappingRequest.of(request, true));
     }
 
     public static AdminCall withdrawHost(String volume, String host) {

@@ -9,9 +9,8 @@ import java.util.Objects;
  *
  * @param force take the volume from whoever is in the way: they are revoked from the first logged
  *     step on, whether or not they live
- * @param migrationWindow for a live migration: how long at most the present holder, which must be
- *     one other read-write one, goes on beside this attachment before it is revoked; zero for no
- *     migration
+ * @param migrationWindow positive for a live migration from the present holder, which must be one
+ *     other read-write one; else zero. Only nodes of 0.6.0 and older end a migration after it
  */
 public record AttachOptions(Attachment.Mode mode, boolean force, Duration migrationWindow) {
     public AttachOptions {
@@ -35,7 +34,7 @@ public record AttachOptions(Attachment.Mode mode, boolean force, Duration migrat
         return new AttachOptions(mode, true, Duration.ZERO);
     }
 
-    /** Read-write beside the present holder, which is revoked after the window at the latest. */
+    /** Read-write beside the present holder, which this attachment's first write fences. */
     public static AttachOptions migrating(Duration window) {
         return new AttachOptions(Attachment.Mode.READ_WRITE, false, window);
     }

@@ -25,6 +25,7 @@ final class AttachmentLife extends VolumeLife {
     private final Attachment attachment;
     private final List<Consumer<IoLimits>> onLimits = new CopyOnWriteArrayList<>();
     private volatile IoLimits limits;
+    private volatile Optional<FirstWrite> firstWrite = Optional.empty();
     private volatile OptionalLong aloneSinceNanos = OptionalLong.empty();
     // Guarded by this.
     private boolean seenInMap;
@@ -43,6 +44,16 @@ final class AttachmentLife extends VolumeLife {
     void onLimits(Consumer<IoLimits> listener) {
         onLimits.add(listener);
         listener.accept(limits);
+    }
+
+    /** To be called before the first request, and before a look at the newest map. */
+    void holdWritesFor(FirstWrite first) {
+        firstWrite = Optional.of(first);
+    }
+
+    @Override
+    Optional<FirstWrite> firstWrite() {
+        return firstWrite.filter(first -> !first.mayStart());
     }
 
     Attachment attachment() {
@@ -94,6 +105,7 @@ final class AttachmentLife extends VolumeLife {
     void learn(ClusterImage image) {
         judgeCompany(image);
         revokedIn(image).ifPresent(this::revoked);
+        firstWrite().ifPresent(first -> first.learn(image.accessTo(attachment.volume())));
         int users = (int) image.accessTo(attachment.volume()).held().count();
         limits = volume().limits().sharedBy(users);
         onLimits.forEach(listener -> listener.accept(limits));

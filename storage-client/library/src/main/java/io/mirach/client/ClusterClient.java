@@ -21,6 +21,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.Arrival;
 import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
@@ -358,6 +359,9 @@ final class ClusterClient implements MirachClient {
                     ErrorCode.FENCED, "the attachment ended before it could be used");
         }
         AttachmentLife life = new AttachmentLife(attachment, volume, image.version(), key);
+        if (FirstWrite.mustWait(image.accessTo(volume.id()), attachment)) {
+            life.holdWritesFor(new FirstWrite(life, attachment, () -> arrive(attachment), timer));
+        }
         attached.add(life);
         // Until then the map has something to tell it.
         life.explanation().thenRun(() -> attached.remove(life));
@@ -405,6 +409,12 @@ final class ClusterClient implements MirachClient {
                                 attachment.volume(), attachment.epoch(), config.ownerSecret()),
                         config.attachTimeout(),
                         config.attachTimeout())
+                .thenAccept(ByteBuf::release);
+    }
+
+    private CompletableFuture<Void> arrive(Attachment own) {
+        Arrival request = new Arrival(own.volume(), own.epoch(), config.ownerSecret());
+        return meta(Opcode.ARRIVE, request, LEADER_SEARCH, LEADER_SEARCH)
                 .thenAccept(ByteBuf::release);
     }
 

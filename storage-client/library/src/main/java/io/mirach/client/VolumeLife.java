@@ -88,6 +88,11 @@ abstract class VolumeLife {
         return OptionalLong.empty();
     }
 
+    /** What a write has to wait for; empty if it may start. */
+    Optional<FirstWrite> firstWrite() {
+        return Optional.empty();
+    }
+
     /** What is told to those who come after its user has ended it. */
     abstract MirachException endedByUser();
 

@@ -292,14 +292,17 @@ class VolumeSession implements VolumeIo {
         limitTime(
                 operation,
                 () -> state.abandoned.add(offsetBytes, endBytes, operation.queuedBytes, settled));
+        Optional<FirstWrite> first = life.firstWrite();
         CompletableFuture<Void> ready =
-                state.abandoned.isEmpty()
-                        ? calls.requester().check()
-                        : state.abandoned
-                                .clear(offsetBytes, endBytes)
-                                .thenCompose(nothingInTheWay -> calls.requester().check());
+                first.isEmpty()
+                        ? cleared(offsetBytes, endBytes)
+                        : first.get()
+                                .await(calls.requester())
+                                .thenCompose(alone -> cleared(offsetBytes, endBytes));
         CompletableFuture<T> ended =
-                ready.isDone() ? run.get() : ready.thenCompose(checked -> run.get());
+                first.isEmpty() && ready.isDone()
+                        ? run.get()
+                        : ready.thenCompose(checked -> run.get());
         ended.whenComplete(
                 (value, failure) -> {
                     cleanUp.run();
@@ -311,6 +314,14 @@ class VolumeSession implements VolumeIo {
                         operation.succeed(value);
                     }
                 });
+    }
+
+    private CompletableFuture<Void> cleared(long offsetBytes, long endBytes) {
+        return state.abandoned.isEmpty()
+                ? calls.requester().check()
+                : state.abandoned
+                        .clear(offsetBytes, endBytes)
+                        .thenCompose(nothingInTheWay -> calls.requester().check());
     }
 
     @Override

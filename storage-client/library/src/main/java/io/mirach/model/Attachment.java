@@ -104,6 +104,20 @@ public record Attachment(
         return state != State.RELEASING;
     }
 
+    public Attachment inMode(Mode next) {
+        return new Attachment(
+                volume,
+                epoch,
+                next,
+                gateway,
+                host,
+                ownerProofSha256,
+                state,
+                grantedAtMs,
+                revokedBecause,
+                nqn);
+    }
+
     public Attachment live() {
         return in(State.LIVE, "");
     }

@@ -115,6 +115,11 @@ public record HostOrder(
                 secretsVersion);
     }
 
+    public HostOrder inMode(Attachment.Mode next) {
+        return new HostOrder(
+                volume, host, next, subsystem, paths, addresses, tenant, secretsVersion);
+    }
+
     public HostOrder withSecrets(long version) {
         return new HostOrder(
                 volume, host, mode, subsystem, paths, addresses, tenant, Optional.of(version));

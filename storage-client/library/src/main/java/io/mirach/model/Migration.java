@@ -3,13 +3,13 @@ package io.mirach.model;
 import java.util.Objects;
 
 /**
- * A live migration: two gateways may write to a volume for a bounded time, after which the first is
- * revoked; or the second, if it never came. Ends early when one of them detaches. The time is
- * counted by the meta leader's monotonic clock, anew by a new leader.
+ * A live migration: a second user holds an exclusive volume. Its first write fences the first user.
+ * The migration also ends when one of them leaves, and never by time.
  *
  * @param id of this migration, never used again
- * @param from the gateway that holds the volume
- * @param to the gateway that takes it over
+ * @param from the gateway that holds the volume; between hosts, that host's NQN
+ * @param to the gateway or host that takes it over
+ * @param windowMs after which a meta leader of 0.6.0 or older ends it; others ignore it
  */
 public record Migration(long id, String from, String to, long windowMs) {
     public Migration {

@@ -164,6 +164,17 @@ public record VolumeAccess(
         return migration.filter(m -> m.joins(one, other)).isPresent();
     }
 
+    /** The live migration, if it is one between hosts. From level 7 on. */
+    public Optional<Migration> migrationOfHosts() {
+        return migration.filter(m -> orderOf(m.from()).isPresent() && orderOf(m.to()).isPresent());
+    }
+
+    /** Whether that attachment's first write is to fence the source of a live migration. */
+    public boolean isDestination(Attachment attachment) {
+        String user = attachment.nqn().orElse(attachment.gateway());
+        return migration.filter(m -> m.to().equals(user)).isPresent();
+    }
+
     public VolumeAccess withAttachments(List<Attachment> changed) {
         return new VolumeAccess(
                 volume,
@@ -248,7 +259,8 @@ public record VolumeAccess(
     }
 
     /**
-     * What is held for a host ends with its path, and leaves no trace: the host is told by NVMe.
+     * What is held for a host ends with its path, and leaves no trace: the host is told by NVMe. A
+     * migration ends with either of its hosts.
      */
     private VolumeAccess withHosts(Stream<HostOrder> changed) {
         VolumeAccess next =
@@ -262,12 +274,14 @@ public record VolumeAccess(
                         taken,
                         changed.toList(),
                         reservations);
-        return next.releasing(
-                a ->
-                        a.nqn().isPresent()
-                                && next.hostsAt(a.gateway())
-                                        .noneMatch(order -> a.isFor(order.host())),
-                "");
+        boolean ends = migrationOfHosts().isPresent() && next.migrationOfHosts().isEmpty();
+        return next.withMigration(ends ? Optional.empty() : migration)
+                .releasing(
+                        a ->
+                                a.nqn().isPresent()
+                                        && next.hostsAt(a.gateway())
+                                                .noneMatch(order -> a.isFor(order.host())),
+                        "");
     }
 
     public ReservationState reservationState() {

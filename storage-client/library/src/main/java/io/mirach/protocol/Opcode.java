@@ -48,6 +48,8 @@ public enum Opcode {
     GET_DATA_KEY(45, Permission.USE_BLOCKS),
     /** Whether the receiver can unwrap a key. The reply is empty. */
     PROBE_KEY(46, Permission.REPLICATE),
+    /** The destination of a live migration is about to write. */
+    ARRIVE(47, Permission.USE_BLOCKS),
     /** A node's heartbeat to the meta leader. */
     HEARTBEAT(48, Permission.REPLICATE),
     /** A change of the cluster map, passed on to the meta leader. */

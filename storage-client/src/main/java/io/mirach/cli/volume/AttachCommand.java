@@ -51,13 +51,14 @@ import picocli.CommandLine.Parameters;
             "  mirach attach vm1 --to host7",
             "  mirach attach vm1 --gateway host7 --read-only",
             "  mirach attach cluster-disk --gateway host7 --shared",
-            "  mirach attach vm1 --gateway host8 --migrate --window 90s",
+            "  mirach attach vm1 --gateway host8  --migrate",
             "  mirach attach vm1 --gateway host8 --force",
             "  qemu-system-x86_64 -drive \"file=$(mirach attach vm1 | head -1),format=raw\" ..."
         })
 public final class AttachCommand extends ChangeCommand {
 
-    private static final int MAX_WINDOW_MS = 3_600_000;
+    // Only a meta leader of 0.6.0 or older ends a migration by time. It accepts no more than this.
+    private static final long WINDOW_MS = 3_600_000;
 
     @Parameters(paramLabel = "VOLUME", description = "The volume's name.")
     String name;
@@ -88,9 +89,8 @@ public final class AttachCommand extends ChangeCommand {
     @Option(
             names = "--migrate",
             description =
-                    "Attach for a live migration. The source gateway keeps access until"
-                            + " it detaches, or until --window expires and it is fenced. Detaching"
-                            + " the destination cancels the migration.")
+                    "Attach for a live migration. The first write through this gateway fences the source. Until then"
+                            + " the source keeps access, however long the migration takes. If it fails, detach this gateway.")
     boolean migrate;
 
     @Option(
@@ -109,14 +109,9 @@ public final class AttachCommand extends ChangeCommand {
                             + " 'mirach gateway client-cert'.")
     List<String> clients = List.of();
 
-    @Option(
-            names = "--window",
-            paramLabel = "TIME",
-            defaultValue = "60s",
-            description =
-                    "How long both gateways may use the volume during a migration, such"
-                            + " as 90s or 2m. Default: ${DEFAULT-VALUE}.")
-    String window;
+    // Accepted from older scripts, and ignored.
+    @Option(names = "--window", paramLabel = "TIME", hidden = true)
+    Optional<String> window = Optional.empty();
 
     @Option(
             names = "--timeout",
@@ -134,12 +129,11 @@ public final class AttachCommand extends ChangeCommand {
                             ? "--migrate goes with none of --read-only, --shared and --force"
                             : "--read-only and --shared exclude each other");
         }
-        long windowMs = windowMs();
         return new ExportRequest(
                 gateway,
                 mode(),
                 force,
-                migrate ? Optional.of(windowMs) : Optional.empty(),
+                migrate ? Optional.of(WINDOW_MS) : Optional.empty(),
                 audience());
     }
 
@@ -151,16 +145,6 @@ public final class AttachCommand extends ChangeCommand {
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
-    }
-
-    private long windowMs() {
-        long ms = TimeSpan.parseSeconds("--window", window).toMillis();
-        if (ms < 1000 || ms > MAX_WINDOW_MS) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--window: a time such as 90s or 2m, from 1s to 60m: '" + window + "'");
-        }
-        return ms;
     }
 
     private Attachment.Mode mode() {

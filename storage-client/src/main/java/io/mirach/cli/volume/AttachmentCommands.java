@@ -93,13 +93,12 @@ public final class AttachmentCommands {
 
         private static String wording(AttachmentView a, AttachmentView.MigrationView migration) {
             return a.volume()
-                    + " is migrating from gateway "
+                    + " is migrating from "
+                    + (a.nqn().isPresent() ? "host " : "gateway ")
                     + migration.from()
                     + " to "
                     + migration.to()
-                    + ": "
-                    + Wording.age(migration.leftMs())
-                    + " left";
+                    + ", which has not written yet";
         }
 
         private static String expiry(AttachmentView a) {

@@ -10,6 +10,7 @@ import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.TimeSpan;
+import io.mirach.model.Attachment;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -59,6 +60,23 @@ abstract class EndAttachmentCommand extends ChangeCommand {
 
     private Duration limit() {
         return TimeSpan.parseSeconds("--timeout", timeout);
+    }
+
+    /**
+     * Whether another gateway has the volume to itself, as after a live migration from the named
+     * one. An unknown name may be misspelt.
+     */
+    private boolean hasLeft(AdminClient client, VolumeView volume) {
+        return gateway.isPresent()
+                && volume.attachmentAt(gateway.get()).isEmpty()
+                && !isOrdered(volume, gateway.get())
+                && volume.attachments().stream()
+                        .anyMatch(a -> a.nqn().isEmpty() && a.mode() == Attachment.Mode.READ_WRITE)
+                && client.gateways().stream().anyMatch(each -> each.name().equals(gateway.get()));
+    }
+
+    private String absence() {
+        return "volume " + name + " is not attached at gateway " + gateway.orElseThrow();
     }
 
     /** Where the volume is to leave; fails if there is nothing to detach, or not there. */
@@ -134,6 +152,9 @@ abstract class EndAttachmentCommand extends ChangeCommand {
     @Override
     protected List<AdminCall> changes(AdminClient client) {
         VolumeView volume = client.volume(name);
+        if (hasLeft(client, volume)) {
+            return List.of();
+        }
         String from = holder(volume);
         List<AdminCall> calls = new ArrayList<>();
         if (isOrdered(volume, from)) {
@@ -149,6 +170,9 @@ abstract class EndAttachmentCommand extends ChangeCommand {
     @Override
     protected String check(AdminClient client) {
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
+        if (hasLeft(client, volume)) {
+            return "find that " + absence();
+        }
         return "detach volume "
                 + name
                 + " from gateway "
@@ -161,6 +185,10 @@ abstract class EndAttachmentCommand extends ChangeCommand {
     protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
         Duration limit = limit();
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
+        if (hasLeft(client, volume)) {
+            out.println(absence());
+            return;
+        }
         String from = holder(volume);
         if (isOrdered(volume, from)) {
             client.removeExport(name, Optional.of(from));

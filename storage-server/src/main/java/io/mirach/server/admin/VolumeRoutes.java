@@ -9,7 +9,6 @@ import io.mirach.admin.DetachRequest;
 import io.mirach.admin.EncryptionView;
 import io.mirach.admin.ExportRequest;
 import io.mirach.admin.ExportView;
-import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.ProjectView;
 import io.mirach.admin.RenameRequest;
@@ -21,6 +20,7 @@ import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.TrashedView;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.host.MappingRequest;
 import io.mirach.model.Project;
 import io.mirach.model.Volume;
 import io.mirach.model.trust.Permission;
@@ -235,7 +235,7 @@ final class VolumeRoutes {
         routes.post(Routes.VOLUME_HOSTS, Permission.CHANGE_VOLUMES)
                 .named("orderHost", "Have gateways offer a volume to a host over NVMe/TCP")
                 .takes(Parameter.WAIT, Parameter.REVISION)
-                .body(HostOrderRequest.class)
+                .body(MappingRequest.class)
                 .answersOnce(
                         HostOrderView.class,
                         (admin, request, body, key) ->

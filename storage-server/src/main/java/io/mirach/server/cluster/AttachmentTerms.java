@@ -4,7 +4,6 @@ import io.mirach.model.AccessTable;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
-import io.mirach.model.Migration;
 import io.mirach.model.VolumeAccess;
 import java.time.Duration;
 import java.util.Collection;
@@ -17,10 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * How long each attachment and each migration still runs, by the meta leader's monotonic clock.
- * Soft state that no log holds: a new leader begins by granting everyone a full term, since it
- * cannot know what the one before it has promised, and so does a leader that was stopped for a
- * while, since it may not have heard the renewals of that time. Thread-safe.
+ * How long each attachment still runs, by the meta leader's monotonic clock. Soft state that no log
+ * holds: a new leader begins by granting everyone a full term, since it cannot know what the one
+ * before it has promised, and so does a leader that was stopped for a while, since it may not have
+ * heard the renewals of that time. Thread-safe.
  *
  * <p>That an attachment has expired revokes nothing. It only means that the next one that wants the
  * volume may have it.
@@ -36,7 +35,6 @@ public final class AttachmentTerms {
     private final LongSupplier nanoTime;
     // Guarded by this.
     private final Map<Epoch, Long> renewedAtNanos = new HashMap<>();
-    private final Map<Long, Long> migratingSinceNanos = new HashMap<>();
     private long grantedAllAtNanos;
     private long tickedAtNanos;
     private AccessTable observed = AccessTable.EMPTY;
@@ -56,7 +54,6 @@ public final class AttachmentTerms {
         long now = nanoTime.getAsLong();
         observed = AccessTable.EMPTY;
         renewedAtNanos.clear();
-        migratingSinceNanos.clear();
         grantedAllAtNanos = now;
         tickedAtNanos = now;
     }
@@ -76,15 +73,11 @@ public final class AttachmentTerms {
         }
         observed = image.access();
         Set<Epoch> held = new HashSet<>();
-        Set<Long> migrations = new HashSet<>();
         for (VolumeAccess access : image.access().values()) {
             access.held().map(Attachment::epoch).forEach(held::add);
-            access.migration().map(Migration::id).ifPresent(migrations::add);
         }
         renewedAtNanos.keySet().retainAll(held);
         held.forEach(epoch -> renewedAtNanos.putIfAbsent(epoch, now));
-        migratingSinceNanos.keySet().retainAll(migrations);
-        migrations.forEach(id -> migratingSinceNanos.putIfAbsent(id, now));
     }
 
     /** Their holder lives: each gets a full term. */
@@ -109,13 +102,5 @@ public final class AttachmentTerms {
     /** Those of a volume that were not renewed in time. */
     public synchronized List<Epoch> expired(VolumeAccess access) {
         return access.held().map(Attachment::epoch).filter(e -> leftNanos(e) <= 0).toList();
-    }
-
-    /** How long the window of a migration is still open. */
-    public synchronized long leftMs(Migration migration) {
-        Long since = migratingSinceNanos.get(migration.id());
-        long openMs =
-                since == null ? 0 : TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - since);
-        return Math.max(0, migration.windowMs() - openMs);
     }
 }

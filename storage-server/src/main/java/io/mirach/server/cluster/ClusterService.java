@@ -65,9 +65,6 @@ public final class ClusterService {
 
     private static final int MAX_NAME_CHARS = 255;
 
-    /** Longer than any migration should take. */
-    public static final long MAX_MIGRATION_WINDOW_MS = 3_600_000;
-
     private final StorageNode self;
     private final ClusterMap map;
     private final MetaGroup meta;
@@ -126,6 +123,7 @@ public final class ClusterService {
                         (caller, request, reply) -> attach(caller, request, refusals, reply)));
         handlers.putAll(new Complaints(map, meta, observations).handlers(refusals));
         handlers.putAll(new Takeovers(map, meta, resumptions, upgrade, clock).handlers(refusals));
+        handlers.put(Opcode.ARRIVE, new Arrivals(map, meta, clock).handler(refusals));
         handlers.put(
                 Opcode.DETACH,
                 WaitingReply.ofJson(
@@ -224,11 +222,9 @@ public final class ClusterService {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, "an attachment needs an owner's secret");
         }
-        if (request.migrationWindowMs() < 0
-                || request.migrationWindowMs() > MAX_MIGRATION_WINDOW_MS) {
+        if (request.migrationWindowMs() < 0) {
             throw new MirachException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "a migration window is at most " + MAX_MIGRATION_WINDOW_MS / 1000 + " s");
+                    ErrorCode.INVALID_ARGUMENT, "a migration window must not be negative");
         }
         return meta.ready()
                 .thenCompose(

@@ -15,7 +15,7 @@ public sealed interface AccessCommand extends MetaCommand {
      * Revokes who is in the way, if that may be, and reserves; reply: the epoch.
      *
      * @param force revoke whoever is in the way
-     * @param migrationWindowMs how long the present holder may go on beside this one; 0: not at all
+     * @param migrationWindowMs positive for a live migration from the present holder
      * @param expired those whose term was over by the leader's clock when it logged this: they are
      *     revoked if they are in the way
      */
@@ -61,7 +61,8 @@ public sealed interface AccessCommand extends MetaCommand {
     }
 
     /**
-     * The window of that migration is over.
+     * Ends that migration, in favour of its destination if that is admitted. Below level 7 it
+     * stands in for {@link Arrive}.
      *
      * @param expired as in {@link Attach}
      */
@@ -73,11 +74,24 @@ public sealed interface AccessCommand extends MetaCommand {
         }
     }
 
+    /** The destination of a migration is about to write: revokes the source, with its order. */
+    record Arrive(VolumeId volume, Epoch epoch) implements AccessCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.SAFE_DEFAULTS;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return Migrations.arrive(state, image, this);
+        }
+    }
+
     /**
      * Orders a gateway to offer a volume.
      *
      * @param force revoke whoever is in the way of it, first of all
-     * @param migrationWindowMs how long the present holder may go on beside it; 0: not at all
+     * @param migrationWindowMs as in {@link Attach}
      * @param expired as in {@link Attach}
      */
     record SetExport(Export export, boolean force, long migrationWindowMs, List<Epoch> expired)

@@ -182,7 +182,7 @@ final class ExportChanges {
         boolean callsOff =
                 before.migration().filter(m -> m.to().equals(command.gateway())).isPresent();
         if (callsOff) {
-            // At once: it may be dead, and the window would end in its favour.
+            // At once: it may be dead, and the source is to go on alone.
             after =
                     after.releasing(
                                     a -> a.gateway().equals(command.gateway()),

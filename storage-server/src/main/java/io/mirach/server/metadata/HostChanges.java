@@ -7,6 +7,7 @@ import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
+import io.mirach.model.Migration;
 import io.mirach.model.NvmeAddress;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
@@ -34,17 +35,21 @@ final class HostChanges {
             MetaState state,
             ClusterImage image,
             HostCommand.Order command,
-            Optional<HostSecrets> secrets) {
+            Optional<HostSecrets> secrets,
+            boolean migrates) {
         Volume volume = image.volumes().get(command.volume());
         if (volume == null || !volume.exists()) {
             return VolumeChanges.noSuchVolume(state, command.volume());
         }
-        VolumeAccess before = image.accessTo(volume.id());
+        VolumeAccess known = image.accessTo(volume.id());
+        VolumeAccess before = migrates ? Migrations.madeExclusive(known) : known;
+        Optional<Migration> migration =
+                Migrations.ofHost(before, command, migrates, state.counters().nextAdmission());
         Predicate<HostOrder> rival =
                 other ->
                         other.host().equals(command.host())
                                 ? other.mode() != command.mode()
-                                : !other.mode().goesWith(command.mode());
+                                : !other.mode().goesWith(command.mode()) && migration.isEmpty();
         List<Attachment> inTheWay =
                 before.held()
                         .filter(a -> a.nqn().isEmpty() && !a.mode().goesWith(command.mode()))
@@ -90,8 +95,8 @@ final class HostChanges {
         }
         VolumeAccess after =
                 cleared.withoutExports(offered)
-                        .withMigration(Optional.empty())
-                        .withHost(ordered(command, cleared.orderOf(command.host()), state));
+                        .withHost(ordered(command, cleared.orderOf(command.host()), state))
+                        .withMigration(migration);
         if (after.hosts().size() > MAX_HOSTS) {
             return MetaTransition.refuse(
                     state,

@@ -43,7 +43,7 @@ public sealed interface HostCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return Revisions.raised(
-                    state, volume, HostChanges.order(state, image, this, Optional.empty()));
+                    state, volume, HostChanges.order(state, image, this, Optional.empty(), false));
         }
     }
 
@@ -59,12 +59,33 @@ public sealed interface HostCommand extends MetaCommand {
             return Revisions.raised(
                     state,
                     order.volume(),
-                    HostChanges.order(state, image, order, Optional.of(secrets)));
+                    HostChanges.order(state, image, order, Optional.of(secrets), false));
         }
 
         @Override
         public String described() {
             return order.described() + " with secrets";
+        }
+    }
+
+    /** An exclusive order that may stand beside one other host's, as a migration from that host. */
+    record Migrate(Order order, Optional<HostSecrets> secrets) implements HostCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.SAFE_DEFAULTS;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return Revisions.raised(
+                    state, order.volume(), HostChanges.order(state, image, order, secrets, true));
+        }
+
+        @Override
+        public String described() {
+            return order.described()
+                    + " as a migration"
+                    + (secrets.isPresent() ? ", with secrets" : "");
         }
     }
 

@@ -88,6 +88,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = AccessCommand.Release.class, name = "release"),
     @JsonSubTypes.Type(value = AccessCommand.Revoke.class, name = "revoke"),
     @JsonSubTypes.Type(value = AccessCommand.EndMigration.class, name = "end-migration"),
+    @JsonSubTypes.Type(value = AccessCommand.Arrive.class, name = "arrive"),
     @JsonSubTypes.Type(value = AccessCommand.SetExport.class, name = "set-export"),
     @JsonSubTypes.Type(
             value = AccessCommand.SetExportKeepingMode.class,
@@ -97,6 +98,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(
             value = HostCommand.OrderWithSecrets.class,
             name = "order-host-with-secrets"),
+    @JsonSubTypes.Type(value = HostCommand.Migrate.class, name = "migrate-host"),
     @JsonSubTypes.Type(value = HostCommand.Withdraw.class, name = "withdraw-host"),
     @JsonSubTypes.Type(value = HostCommand.TakeOver.class, name = "take-over"),
     @JsonSubTypes.Type(value = HostCommand.ChangeReservations.class, name = "reserve"),

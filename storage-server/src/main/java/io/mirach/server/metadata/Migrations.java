@@ -1,16 +1,16 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.Migration;
-import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
 import java.util.List;
 import java.util.Optional;
 
-/** The two-writer window of a live migration. Pure. */
+/** Live migrations between gateways, and between hosts. Pure. */
 final class Migrations {
     private Migrations() {}
 
@@ -32,11 +32,9 @@ final class Migrations {
                             + running.from()
                             + " to "
                             + running.to(),
-                    "wait until its window is over, or call it off with 'mirach detach "
+                    "first run 'mirach detach "
                             + volume.name()
-                            + " --gateway "
-                            + ShellWord.of(running.to())
-                            + "'");
+                            + " --gateway NAME' for the one where the guest does not run");
         }
         List<Attachment> others = access.held().filter(a -> !a.gateway().equals(to)).toList();
         if (others.stream().anyMatch(a -> a.mode() != Attachment.Mode.READ_WRITE)) {
@@ -58,7 +56,7 @@ final class Migrations {
         return Optional.of(MetaTransition.refuse(state, code, detail, remedy));
     }
 
-    /** With the window open from the present holder to that gateway, unless it is open already. */
+    /** With a migration from the present holder to that gateway, unless there is one already. */
     static VolumeAccess begun(VolumeAccess access, long id, String to, long windowMs) {
         return access.held()
                 .filter(a -> access.migration().isEmpty() && !a.gateway().equals(to))
@@ -68,6 +66,64 @@ final class Migrations {
                                 access.withMigration(
                                         Optional.of(new Migration(id, a.gateway(), to, windowMs))))
                 .orElse(access);
+    }
+
+    /**
+     * The migration that the volume has after a host's order; if any, no other host is in its way.
+     */
+    static Optional<Migration> ofHost(
+            VolumeAccess access, HostCommand.Order order, boolean migrates, long id) {
+        String host = order.host();
+        if (order.force() || order.mode() != Attachment.Mode.READ_WRITE) {
+            return Optional.empty();
+        }
+        if (!migrates || access.hosts().size() != 1) {
+            // A repetition never turns it around: the running guest's next write would fence the
+            // other.
+            return access.migrationOfHosts().filter(m -> access.orderOf(host).isPresent());
+        }
+        return Optional.of(access.hosts().get(0))
+                .filter(other -> other.mode() == order.mode() && !other.host().equals(host))
+                .map(source -> new Migration(id, source.host(), host, Long.MAX_VALUE));
+    }
+
+    /**
+     * A shared host that is the volume's only user becomes its exclusive one. It keeps its
+     * subsystem and its epoch, so its guest notices nothing.
+     */
+    static VolumeAccess madeExclusive(VolumeAccess access) {
+        if (access.hosts().size() != 1
+                || access.hosts().get(0).mode() != Attachment.Mode.SHARED
+                || !access.exports().isEmpty()
+                || access.held().anyMatch(a -> a.nqn().isEmpty())) {
+            return access;
+        }
+        return access.withHost(access.hosts().get(0).inMode(Attachment.Mode.READ_WRITE))
+                .withAttachments(
+                        access.attachments().stream()
+                                .map(a -> a.held() ? a.inMode(Attachment.Mode.READ_WRITE) : a)
+                                .toList());
+    }
+
+    static MetaTransition arrive(
+            MetaState state, ClusterImage image, AccessCommand.Arrive command) {
+        VolumeAccess before = image.accessTo(command.volume());
+        Optional<Attachment> own = before.attachment(command.epoch()).filter(Attachment::held);
+        if (own.isEmpty()) {
+            return MetaTransition.refuse(state, ErrorCode.FENCED, "the migration was called off");
+        }
+        if (!before.isDestination(own.get())) {
+            return MetaTransition.unchanged(state);
+        }
+        Migration migration = before.migration().orElseThrow();
+        VolumeAccess after =
+                before.migrationOfHosts().isPresent()
+                        ? before.withoutHosts(order -> order.host().equals(migration.from()))
+                        : Evictions.without(
+                                before,
+                                migration.from(),
+                                "its guest has migrated to gateway " + migration.to());
+        return AttachmentChanges.toAdmit(state, image, after);
     }
 
     /** Whoever of the two leaves ends it: the other goes on alone. */
@@ -80,9 +136,9 @@ final class Migrations {
     }
 
     /**
-     * The window is over: the first gateway is revoked if the second is admitted everywhere. If it
-     * is not, nothing can run there yet; if it is not heard while the first is, nothing runs there
-     * any more: then the first keeps the volume.
+     * The first gateway is revoked if the second is admitted everywhere. If it is not, nothing can
+     * run there yet; if it is not heard while the first is, nothing runs there any more: then the
+     * first keeps the volume.
      *
      * @param expired those that are not heard
      */

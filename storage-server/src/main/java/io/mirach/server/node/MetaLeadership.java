@@ -147,9 +147,7 @@ final class MetaLeadership implements Outlook {
     }
 
     private VolumeAgenda newAgenda() {
-        return new VolumeAgenda(
-                migration -> terms.leftMs(migration) == 0,
-                image -> observations.disks().snapshotBudget(image));
+        return new VolumeAgenda(image -> observations.disks().snapshotBudget(image));
     }
 
     private List<Step> planGroups(MetaState state, long nowMs, boolean knowsVolumes) {

@@ -135,7 +135,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
         this.stocktaking = new Stocktaking(groupOrders::volumes, meta::propose, groupOrders::log);
         // The published map follows a moment later, and steps must not be behind their plan.
         Supplier<ClusterImage> planned = () -> meta.state().image().orElseGet(links.map()::image);
-        VolumeSteps volumeSteps = new VolumeSteps(planned, meta, links.routing(), terms);
+        VolumeSteps volumeSteps = new VolumeSteps(planned, meta, links.routing());
         GroupSteps groupSteps =
                 new GroupSteps(planned, meta, links.connections(), observations, certification);
         this.reconciler =

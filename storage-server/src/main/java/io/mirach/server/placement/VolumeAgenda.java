@@ -1,7 +1,6 @@
 package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Migration;
 import io.mirach.model.Origin;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -17,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Plans for the volumes that have changed, are due, or have steps under way; never for all. It
@@ -38,7 +36,6 @@ public final class VolumeAgenda {
 
     private record Due(long atMs, VolumeId volume) {}
 
-    private final Predicate<Migration> isOver;
     private final Function<ClusterImage, SnapshotBudget> budgets;
     private final Set<VolumeId> busy = new HashSet<>();
     private final NavigableSet<Due> queue =
@@ -54,17 +51,12 @@ public final class VolumeAgenda {
     private boolean expires = true;
     private RecoveryHold hold = RecoveryHold.NONE;
 
-    /**
-     * @param isOver whether the window of a migration is
-     */
-    public VolumeAgenda(Predicate<Migration> isOver) {
-        this(isOver, image -> new SnapshotBudget(image, Map.of()));
+    public VolumeAgenda() {
+        this(image -> new SnapshotBudget(image, Map.of()));
     }
 
     /** The same with schedules that wait while a node has no memory for their snapshots. */
-    public VolumeAgenda(
-            Predicate<Migration> isOver, Function<ClusterImage, SnapshotBudget> budgets) {
-        this.isOver = isOver;
+    public VolumeAgenda(Function<ClusterImage, SnapshotBudget> budgets) {
         this.budgets = budgets;
     }
 
@@ -150,14 +142,11 @@ public final class VolumeAgenda {
 
     private List<Step> follow(ClusterImage image, VolumeId id) {
         Optional<Volume> volume = image.volumes().find(id);
-        List<Step> steps =
-                volume.map(known -> VolumePlan.steps(image, known, isOver)).orElse(List.of());
+        List<Step> steps = volume.map(known -> VolumePlan.steps(image, known)).orElse(List.of());
         if (steps.isEmpty()) {
             begunAtMs.remove(id);
         }
-        if (steps.isEmpty()
-                && volume.flatMap(Volume::sealing).isEmpty()
-                && image.accessTo(id).migration().isEmpty()) {
+        if (steps.isEmpty() && volume.flatMap(Volume::sealing).isEmpty()) {
             busy.remove(id);
         } else {
             busy.add(id);

@@ -1,15 +1,12 @@
 package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Migration;
 import io.mirach.model.Origin;
 import io.mirach.model.Sealing;
 import io.mirach.model.Volume;
-import io.mirach.model.VolumeAccess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 
 /** What placement groups have yet to be told of a volume. Pure. */
 final class VolumePlan {
@@ -18,10 +15,8 @@ final class VolumePlan {
     /**
      * Depends on the volume, who uses it, its parent, its clones and the others of its snapshot
      * set.
-     *
-     * @param isOver whether the window of a migration is
      */
-    static List<Step> steps(ClusterImage image, Volume volume, Predicate<Migration> isOver) {
+    static List<Step> steps(ClusterImage image, Volume volume) {
         List<Step> steps = new ArrayList<>();
         volumeStep(image, volume).ifPresent(steps::add);
         sealStep(volume).ifPresent(steps::add);
@@ -29,10 +24,6 @@ final class VolumePlan {
         forgetStep(image, volume).ifPresent(steps::add);
         flattenStep(volume).ifPresent(steps::add);
         setStep(image, volume).ifPresent(steps::add);
-        VolumeAccess access = image.accessTo(volume.id());
-        access.migration()
-                .filter(isOver)
-                .ifPresent(over -> steps.add(new VolumeStep.EndMigration(access, over)));
         return steps;
     }
 

@@ -1,6 +1,5 @@
 package io.mirach.server.placement;
 
-import io.mirach.model.Migration;
 import io.mirach.model.Origin;
 import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
@@ -35,8 +34,6 @@ public sealed interface VolumeStep extends Step {
         T sealSet(SealSet step);
 
         T abortSnapshot(AbortSnapshot step);
-
-        T endMigration(EndMigration step);
     }
 
     <T> T takenBy(Taker<T> taker);
@@ -241,19 +238,6 @@ public sealed interface VolumeStep extends Step {
         @Override
         public String key() {
             return "give up the snapshot of " + sealing.sealed() + " of " + volume.id();
-        }
-    }
-
-    /** Log that the window of a migration is over. */
-    record EndMigration(VolumeAccess access, Migration migration) implements VolumeStep {
-        @Override
-        public <T> T takenBy(Taker<T> taker) {
-            return taker.endMigration(this);
-        }
-
-        @Override
-        public String key() {
-            return "end migration " + migration.id() + " of " + access.volume();
         }
     }
 }

@@ -12,7 +12,6 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
-import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.AccessCommand;
@@ -43,17 +42,11 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
     private final Supplier<ClusterImage> image;
     private final MetaGroup meta;
     private final GroupOrders groupOrders;
-    private final AttachmentTerms terms;
 
-    public VolumeSteps(
-            Supplier<ClusterImage> image,
-            MetaGroup meta,
-            ClusterRouting routing,
-            AttachmentTerms terms) {
+    public VolumeSteps(Supplier<ClusterImage> image, MetaGroup meta, ClusterRouting routing) {
         this.image = image;
         this.meta = meta;
         this.groupOrders = new GroupOrders(routing);
-        this.terms = terms;
     }
 
     @Override
@@ -109,15 +102,6 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
     public CompletableFuture<Void> abortSnapshot(VolumeStep.AbortSnapshot step) {
         return log(
                 new SnapshotCommand.AbortSnapshot(step.volume().id(), step.sealing().snapshot()));
-    }
-
-    @Override
-    public CompletableFuture<Void> endMigration(VolumeStep.EndMigration step) {
-        return log(
-                new AccessCommand.EndMigration(
-                        step.access().volume(),
-                        step.migration().id(),
-                        terms.expired(step.access())));
     }
 
     @Override

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
-import io.mirach.model.Migration;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.Test;
 
 class AttachmentTermsTest {
     private static final VolumeId VOLUME = new VolumeId(1);
-    private static final Migration MIGRATION = new Migration(7, "a", "b", 60_000);
 
     // Monotonic clocks may be negative.
     private long nowNanos = -5;
@@ -35,7 +33,7 @@ class AttachmentTermsTest {
         }
     }
 
-    private static VolumeAccess access(Optional<Migration> migration, long... epochs) {
+    private static VolumeAccess access(long... epochs) {
         List<Attachment> attachments =
                 LongStream.of(epochs)
                         .mapToObj(
@@ -51,11 +49,8 @@ class AttachmentTermsTest {
                                                 0,
                                                 ""))
                         .toList();
-        return new VolumeAccess(VOLUME, 1, true, attachments, List.of(), migration, List.of());
-    }
-
-    private static VolumeAccess access(long... epochs) {
-        return access(Optional.empty(), epochs);
+        return new VolumeAccess(
+                VOLUME, 1, true, attachments, List.of(), Optional.empty(), List.of());
     }
 
     private static ClusterImage image(VolumeAccess access) {
@@ -102,17 +97,15 @@ class AttachmentTermsTest {
 
     @Test
     void aNewLeaderGrantsEveryoneAFullTerm() {
-        VolumeAccess one = access(Optional.of(MIGRATION), 1);
+        VolumeAccess one = access(1);
         pass(40, one);
         assertThat(terms.expired(one)).hasSize(1);
-        assertThat(terms.leftMs(MIGRATION)).isEqualTo(21_000);
         terms.begin();
         assertThat(terms.expired(one)).isEmpty();
         pass(29, one);
         assertThat(terms.expired(one)).isEmpty();
         pass(2, one);
         assertThat(terms.expired(one)).hasSize(1);
-        assertThat(terms.leftMs(MIGRATION)).isEqualTo(30_000);
     }
 
     @Test
@@ -124,23 +117,5 @@ class AttachmentTermsTest {
         assertThat(terms.leftMs(new Epoch(1))).isEqualTo(30_000);
         pass(30, one);
         assertThat(terms.expired(one)).hasSize(1);
-    }
-
-    @Test
-    void aMigrationRunsForItsWindowWhateverIsRenewed() {
-        VolumeAccess migrating = access(Optional.of(MIGRATION), 1, 2);
-        terms.observe(image(migrating));
-        for (int i = 0; i < 59; i++) {
-            pass(1, migrating);
-            terms.renewed(List.of(new Epoch(1), new Epoch(2)));
-        }
-        assertThat(terms.leftMs(MIGRATION)).isEqualTo(1_000);
-        pass(1, migrating);
-        assertThat(terms.leftMs(MIGRATION)).isZero();
-        assertThat(terms.expired(migrating)).isEmpty();
-        // Another one of the same gateways starts over.
-        Migration next = new Migration(8, "a", "b", 60_000);
-        pass(1, access(Optional.of(next), 1, 2));
-        assertThat(terms.leftMs(next)).isEqualTo(60_000);
     }
 }

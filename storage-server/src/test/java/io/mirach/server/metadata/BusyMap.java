@@ -180,11 +180,5 @@ public final class BusyMap {
         public MetaCommand abortSnapshot(VolumeStep.AbortSnapshot step) {
             return new SnapshotCommand.AbortSnapshot(step.volume().id(), step.sealing().snapshot());
         }
-
-        @Override
-        public MetaCommand endMigration(VolumeStep.EndMigration step) {
-            return new AccessCommand.EndMigration(
-                    step.access().volume(), step.migration().id(), List.of());
-        }
     }
 }

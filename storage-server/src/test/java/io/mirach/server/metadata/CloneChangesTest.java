@@ -184,7 +184,7 @@ class CloneChangesTest {
 
     @Test
     void aCloneOfTheHeadIsOneEntryAndOpensOnceItsSnapshotIsSealed() {
-        VolumeAgenda agenda = new VolumeAgenda(migration -> false);
+        VolumeAgenda agenda = new VolumeAgenda();
         assertThat(cloneHead("golden", Optional.empty()).code()).isEqualTo(ErrorCode.VOLUME_EXISTS);
 
         long cut = originOf(cloneHead("vm1", Optional.empty()));

@@ -56,7 +56,7 @@ class RecoveryHoldTest {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     private final BackupSite site = new BackupSite(1);
     private final VolumeId db = site.create("db");
-    private final VolumeAgenda agenda = new VolumeAgenda(migration -> false);
+    private final VolumeAgenda agenda = new VolumeAgenda();
 
     /** A leader with a copy of the site's state. */
     private final class Leader {

@@ -22,7 +22,7 @@ class VolumeAgendaTest {
     private static final long HOUR = 3_600_000;
 
     private final BusyMap map = new BusyMap(MetaFixtures.after(MetaFixtures.form()));
-    private final VolumeAgenda agenda = new VolumeAgenda(migration -> false);
+    private final VolumeAgenda agenda = new VolumeAgenda();
 
     static List<Long> seeds() {
         return Seeds.upTo(4);
@@ -60,7 +60,7 @@ class VolumeAgendaTest {
                         new VolumeCommand.VolumeOpened(id),
                         new VolumeCommand.SetSchedule(id, Optional.of(hourly)));
         ClusterImage full = ManySnapshots.upTo(100, scheduled).image().orElseThrow();
-        var limited = new VolumeAgenda(migration -> false, ManySnapshots::budget);
+        var limited = new VolumeAgenda(ManySnapshots::budget);
 
         assertThat(limited.plan(full, HOUR, true)).isEmpty();
         assertThat(limited.plan(scheduled.image().orElseThrow(), HOUR + 10_000, true))

@@ -17,7 +17,7 @@ public final class WholePlan {
 
     public static List<Step> ofVolumes(ClusterImage image) {
         return image.volumes().values().stream()
-                .flatMap(volume -> VolumePlan.steps(image, volume, migration -> false).stream())
+                .flatMap(volume -> VolumePlan.steps(image, volume).stream())
                 .toList();
     }
 

@@ -19,7 +19,6 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.TestRecords;
 import io.mirach.server.chunk.AddressedOrder;
-import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.GroupCommand;
@@ -79,8 +78,7 @@ class VolumeStepsTest {
         ClusterRouting routing =
                 new ClusterRouting(this::image, nodes, loops.next(), RoutingConfig.DEFAULT);
         meta = new MetaGroup(() -> Optional.of(log), routing);
-        AttachmentTerms terms = new AttachmentTerms(Duration.ofSeconds(30), () -> 0);
-        steps = new VolumeSteps(() -> laggingMap.orElseGet(this::image), meta, routing, terms);
+        steps = new VolumeSteps(() -> laggingMap.orElseGet(this::image), meta, routing);
         log(new GroupCommand.ActivateGroup(PG));
         var slots = Collections.nCopies(Slot.COUNT, PG);
         id = new VolumeId(log(TestRecords.createVolume("vm1", 4 << 20, 64 << 10, slots, 0, false)));

@@ -117,7 +117,7 @@ public final class ScheduledWeeks {
             map.log(new VolumeCommand.SetSchedule(new VolumeId(id), Optional.of(SCHEDULE)))
                     .orThrow();
         }
-        VolumeAgenda agenda = new VolumeAgenda(migration -> false);
+        VolumeAgenda agenda = new VolumeAgenda();
         for (;
                 nowMs < System.currentTimeMillis();
                 nowMs += System.currentTimeMillis() - nowMs > 2 * HOUR_MS ? 600_000 : 10_000) {

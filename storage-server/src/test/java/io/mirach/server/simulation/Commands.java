@@ -37,7 +37,7 @@ final class Commands {
                     revoke-access set-sso remove-sso sso-login set-recovery-key
                     set-project-limits enrol-gateway add-gateway remove-gateway
                     evict-gateway order-host withdraw-host record-events unless-recovered
-                    order-host-with-secrets take-over reserve
+                    order-host-with-secrets take-over reserve migrate-host arrive
                     add-alert remove-alert test-alert alert-tested alert-begun alert-attempted
                     OpenWhole BeginMove Freeze Place StopMoves PutPage PutWindows Open Purge
                     begin-move advance-move change-pool retire-groups remove-pool remove-group

@@ -3,9 +3,9 @@ package io.mirach.server.simulation;
 import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateVolumeRequest;
-import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.access.EnrolRequest;
+import io.mirach.admin.host.MappingRequest;
 import io.mirach.model.Attachment;
 import io.mirach.model.Gateway;
 import io.mirach.model.Project;
@@ -210,13 +210,14 @@ final class Driver {
         api.hosts()
                 .order(
                         named(volume),
-                        new HostOrderRequest(
+                        new MappingRequest(
                                 HOST,
                                 List.of(GATEWAY),
                                 Attachment.Mode.READ_WRITE,
                                 List.of(),
                                 false,
                                 Optional.of(SECRET).filter(any -> volume.hashCode() % 2 == 0),
+                                Optional.empty(),
                                 Optional.empty()),
                         publishedAt,
                         Duration.ZERO,

@@ -1,6 +1,7 @@
 package io.mirach.server.simulation;
 
 import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.host.MappingRequest;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.Requester;
 import io.mirach.client.VolumeIo;
@@ -314,7 +315,7 @@ final class Sharers {
                         api.hosts()
                                 .order(
                                         named(),
-                                        request,
+                                        MappingRequest.of(request, false),
                                         Optional.empty(),
                                         Duration.ZERO,
                                         Optional.empty()));

@@ -321,7 +321,9 @@ public final class LeaderRouter {
             return;
         }
         // Any node that lacks it shows that the cluster's level is too low.
-        if (e.code() == ErrorCode.UNSUPPORTED_VERSION && call.request.opcode() == Opcode.RESERVE) {
+        if (e.code() == ErrorCode.UNSUPPORTED_VERSION
+                && (call.request.opcode() == Opcode.RESERVE
+                        || call.request.opcode() == Opcode.ARRIVE)) {
             fail(call, e);
             return;
         }

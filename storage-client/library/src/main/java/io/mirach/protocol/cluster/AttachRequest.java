@@ -13,7 +13,7 @@ import java.util.OptionalInt;
  * io.mirach.model.Attachment} once every placement group of the volume admits its epoch.
  *
  * @param force take the volume from whoever holds it, who is revoked at once
- * @param migrationWindowMs for how long the present holder may go on beside this one; 0 for none
+ * @param migrationWindowMs positive for a live migration from the present holder; else 0
  * @param ownerSecret what proves the owner when it comes back; only its hash is kept
  * @param level the highest that the sender can work at; empty for 0
  * @param place see {@link GatewayRun#place}; empty if the secret alone is to prove the owner

@@ -230,12 +230,9 @@ public final class AccessAdmin {
 
     private static long migrationWindowMs(ExportRequest request) {
         long windowMs = request.migrationWindowMs().orElse(0L);
-        if (windowMs < 0 || windowMs > ClusterService.MAX_MIGRATION_WINDOW_MS) {
+        if (windowMs < 0) {
             throw new MirachException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "a migration window is at most "
-                            + ClusterService.MAX_MIGRATION_WINDOW_MS / 1000
-                            + " s");
+                    ErrorCode.INVALID_ARGUMENT, "a migration window must not be negative");
         }
         if (windowMs > 0 && request.force()) {
             throw new MirachException(

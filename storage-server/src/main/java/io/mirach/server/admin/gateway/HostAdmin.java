@@ -1,7 +1,7 @@
 package io.mirach.server.admin.gateway;
 
-import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.HostOrderView;
+import io.mirach.admin.host.MappingRequest;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
@@ -64,7 +64,7 @@ public record HostAdmin(
      */
     public HostOrderView order(
             NamedVolume named,
-            HostOrderRequest request,
+            MappingRequest request,
             Optional<String> revision,
             Duration patience,
             Optional<IdempotencyKey> key) {
@@ -95,7 +95,7 @@ public record HostAdmin(
     }
 
     private AboutVolume mapping(
-            NamedVolume named, HostOrderRequest request, Optional<String> revision) {
+            NamedVolume named, MappingRequest request, Optional<String> revision) {
         ClusterImage image = leader.readyImage();
         Volume volume = named.in(image);
         leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host mapping");
@@ -114,13 +114,19 @@ public record HostAdmin(
                         Scheduler.randomId(),
                         request.force(),
                         service.expired(volume.id()));
-        if (request.secret().isEmpty()) {
+        Optional<HostSecrets> secrets =
+                request.secret()
+                        .map(secret -> HostSecrets.parse(secret, request.controllerSecret()));
+        if (request.migrate().orElse(false)) {
+            leader.requireLevel(ClusterLevel.SAFE_DEFAULTS, "the migration of a mapping");
+            return new AboutVolume(volume.id(), new HostCommand.Migrate(order, secrets), revision);
+        }
+        if (secrets.isEmpty()) {
             return new AboutVolume(volume.id(), order, revision);
         }
         leader.requireLevel(ClusterLevel.HOST_SECRETS, "a host's secret");
-        HostSecrets secrets = HostSecrets.parse(request.secret().get(), request.controllerSecret());
         return new AboutVolume(
-                volume.id(), new HostCommand.OrderWithSecrets(order, secrets), revision);
+                volume.id(), new HostCommand.OrderWithSecrets(order, secrets.get()), revision);
     }
 
     private String onlyGateway(ClusterImage image, Volume volume) {

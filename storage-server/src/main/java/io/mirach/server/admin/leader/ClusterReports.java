@@ -396,10 +396,7 @@ public final class ClusterReports {
                 attachment.revokedBecause(),
                 access.migration()
                         .filter(m -> attachment.held())
-                        .map(
-                                m ->
-                                        new AttachmentView.MigrationView(
-                                                m.from(), m.to(), terms.leftMs(m))),
+                        .map(m -> new AttachmentView.MigrationView(m.from(), m.to(), 0)),
                 attachment.nqn().isPresent()
                         ? List.of()
                         : nbdUris(

@@ -25,9 +25,8 @@ import java.util.function.Consumer;
 public final class Holders implements AutoCloseable {
     private static final String SECRET = "chaos";
     private static final int SHARERS = 3;
-    // One that is to run out, and one that is not.
-    private static final Duration SHORT_WINDOW = Duration.ofSeconds(5);
-    private static final Duration LONG_WINDOW = Duration.ofMinutes(10);
+    // Longer than a migration takes here, for nodes of a release that ends one by time.
+    private static final Duration WINDOW = Duration.ofMinutes(10);
 
     private final String volume;
     private final Cluster cluster;
@@ -36,7 +35,7 @@ public final class Holders implements AutoCloseable {
     private final Pace pace;
     private final Consumer<Holder> beginWork;
     private final EventLoops loops = EventLoops.start("chaos-clients", 1);
-    // Who may use the volume now; more than one only if it is shared, or migrates.
+    // Who may use the volume now; more than one only if it is shared.
     private volatile List<Holder> holding = List.of();
     // Of those that may no more, the latest; the others have ended.
     private List<Holder> fenced = List.of();
@@ -112,23 +111,22 @@ public final class Holders implements AutoCloseable {
         }
         Holder from = holding.get(0);
         int end = random.nextInt(3);
-        Holder to =
-                attach(
-                        newGateway(),
-                        AttachOptions.migrating(end == 0 ? SHORT_WINDOW : LONG_WINDOW));
-        holding = List.of(from, to);
-        beginWork.accept(to);
+        Holder to = attach(newGateway(), AttachOptions.migrating(WINDOW));
         cluster.clock().pause(Duration.ofMillis(500 + random.nextInt(1_001)));
         Holder leaving = end == 2 ? to : from;
-        if (end == 0) {
-            cluster.await("the window of a migration to be over", () -> to.isGone(from.epoch()));
-        } else {
+        if (end != 0) {
             detach(leaving);
         }
         holding = List.of(end == 2 ? from : to);
+        beginWork.accept(to);
+        if (end == 0) {
+            cluster.await(
+                    "the destination's first write to fence the source",
+                    () -> to.isGone(from.epoch()));
+        }
         fence(List.of(leaving));
         return switch (end) {
-            case 0 -> "migrated until the window was over";
+            case 0 -> "migrated by the destination's first write";
             case 1 -> "migrated";
             default -> "migration called off";
         };
