@@ -98,6 +98,12 @@ final class MapCommand extends DiskCommand {
     boolean force;
 
     @Option(
+            names = "--migrate",
+            description =
+                    "Map for a live migration from the host that has the volume, if any. The first write here fences that host.")
+    boolean migrate;
+
+    @Option(
             names = "--address",
             paramLabel = "IP",
             description =
@@ -147,6 +153,11 @@ final class MapCommand extends DiskCommand {
             throw new ParameterException(
                     spec.commandLine(), "--read-only and --shared exclude each other");
         }
+        if (migrate && (readOnly || shared || force || snapshot().isPresent())) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--migrate goes with none of --read-only, --shared, --force and a snapshot");
+        }
         if (shared && snapshot().isPresent()) {
             throw new ParameterException(
                     spec.commandLine(), "a snapshot is read-only: leave out --shared");
@@ -169,11 +180,29 @@ final class MapCommand extends DiskCommand {
         }
     }
 
+    private AdminCall call(String volume, HostOrderRequest request) {
+        return migrate
+                ? VolumeAdminCalls.migrateHost(volume, request)
+                : VolumeAdminCalls.orderHost(volume, request);
+    }
+
+    private HostOrderView order(AdminClient client, String volume, HostOrderRequest request) {
+        HostClient hosts = new HostClient(client);
+        return migrate
+                ? hosts.migrate(volume, request, limit())
+                : hosts.order(volume, request, limit());
+    }
+
+    /** An order of another mode is replaced, and gets another subsystem. */
+    private boolean stays(HostOrderView order) {
+        return order.mode() == mode() || (migrate && order.mode() == Attachment.Mode.SHARED);
+    }
+
     @Override
     List<AdminCall> volumeRequests() {
         limit();
         return List.of(
-                VolumeAdminCalls.orderHost(
+                call(
                         checkedName(),
                         request(HostIdentity.proposed(machine).nqn(), gateways, addresses)));
     }
@@ -233,8 +262,7 @@ final class MapCommand extends DiskCommand {
         List<GatewayChoice> paths = choose(client, before);
         List<String> at = paths.stream().map(GatewayChoice::gateway).toList();
         return source.callsEndingWith(
-                VolumeAdminCalls.orderHost(
-                        source.volume(), request(host, at, ownAddresses(paths, before))));
+                call(source.volume(), request(host, at, ownAddresses(paths, before))));
     }
 
     private String inTheWay(Source source) {
@@ -248,7 +276,7 @@ final class MapCommand extends DiskCommand {
                                 .filter(
                                         order ->
                                                 order.host().equals(host)
-                                                        ? order.mode() != mode()
+                                                        ? !stays(order)
                                                         : !order.mode().goesWith(mode()))
                                 .map(order -> "host " + order.host()),
                         volume.attachments().stream()
@@ -280,7 +308,9 @@ final class MapCommand extends DiskCommand {
                 .formatted(
                         name,
                         String.join(" and ", at),
-                        others.isEmpty() ? "" : ", taking it from " + others,
+                        others.isEmpty()
+                                ? ""
+                                : (force ? ", taking it from " : ", beside ") + others,
                         source.existing()
                                 .map(v -> HostPaths.clearing(v, mode(), force))
                                 .orElse(""));
@@ -327,9 +357,7 @@ final class MapCommand extends DiskCommand {
             requireNoTwin(client, before.get());
             requireStayingPath(before.get(), paths);
         }
-        // An order of another mode is replaced, and gets another subsystem.
-        Optional<String> staying =
-                before.filter(order -> order.mode() == mode()).map(HostOrderView::subsystem);
+        Optional<String> staying = before.filter(this::stays).map(HostOrderView::subsystem);
         if (!kernel.subsystems(namespace).stream().allMatch(staying.orElse("")::equals)) {
             requireUnused(namespace, "the former disk of volume " + name);
         }
@@ -350,8 +378,7 @@ final class MapCommand extends DiskCommand {
         Optional<HostOrderView> made = Optional.empty();
         Mapped mapped;
         try {
-            HostOrderView order =
-                    new HostClient(client).order(volume.name(), choice.addTo(request), limit());
+            HostOrderView order = order(client, volume.name(), choice.addTo(request));
             made = Optional.of(order);
             List<GatewayChoice> all =
                     kernel.hasMultipath() ? GatewayChoice.inNetworksOf(order, paths) : paths;

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
 import io.mirach.model.Attachment;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** {@code mirach attach}, {@code detach} and {@code attachment evict}. */
@@ -136,7 +137,7 @@ class AttachmentCommandsTest extends CliOnFakeServer {
     void detachRefusesAFreeVolumeAndAnotherGateways() {
         server.on("GET /v1/volumes/vm1", free())
                 .on("GET /v1/volumes/vm1", held("gw", Attachment.State.LIVE))
-                .on("GET /v1/gateways", "[]");
+                .on("GET /v1/gateways", List.of());
         assertThat(run("detach", "vm1").err()).startsWith("error: NOT_ATTACHED: ");
         assertThat(run("detach", "vm1", "--gateway", "x").err()).startsWith("error: CONFLICT: ");
         assertThat(server.calls()).containsOnly("GET /v1/volumes/vm1", "GET /v1/gateways");
