@@ -143,6 +143,13 @@ public abstract class ChangeCommand implements Callable<Integer> {
         leaves(ORDER_STANDS);
     }
 
+    /** For a change that destroys data for good. Asks only at a terminal, so that scripts go on. */
+    protected final void confirmLoss(AdminClient client, boolean yes) {
+        if (!yes && MirachCommand.contextOf(spec).terminal()) {
+            confirm("This will " + check(client) + ". That cannot be undone.", "yes");
+        }
+    }
+
     protected static MirachException timedOut(String what, Duration limit) {
         return new MirachException(ErrorCode.TIMEOUT, what + " within " + limit.toSeconds() + " s")
                 .withRemedy(

@@ -1,5 +1,6 @@
 package io.mirach.cli;
 
+import java.io.Console;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Map;
@@ -34,9 +35,20 @@ public record CliContext(
         return new CliContext(
                 System.getenv(),
                 homeOf(System.getenv(), System.getProperty("user.home")),
-                System.console() != null && System.getenv("TERM") != null,
+                hasTerminal() && System.getenv("TERM") != null,
                 CliClock.system(),
                 System.in);
+    }
+
+    /** Java 22 to 24 have a console also if the output goes to a pipe. */
+    private static boolean hasTerminal() {
+        Console console = System.console();
+        try {
+            return console != null
+                    && (Boolean) Console.class.getMethod("isTerminal").invoke(console);
+        } catch (ReflectiveOperationException beforeJava22) {
+            return true;
+        }
     }
 
     /**

@@ -125,7 +125,7 @@ public final class ClusterChoice {
                             "no endpoint is given, and no dev cluster runs in "
                                     + context.devFolder())
                     .withRemedy(
-                            "give --endpoint HOST:PORT, set MIRACH_ENDPOINT, log in by 'mirach login CODE', or start a dev cluster with 'mirach dev'");
+                            "give --endpoint HOST:PORT, set MIRACH_ENDPOINT, log in by 'mirach login', or start a dev cluster with 'mirach dev'");
         }
         return kept;
     }
@@ -273,7 +273,7 @@ public final class ClusterChoice {
                                         new MirachException(
                                                         ErrorCode.INVALID_CONFIG,
                                                         from + " holds no token")
-                                                .withRemedy("mirach login CODE"));
+                                                .withRemedy("mirach login"));
         return maker.apply(token, certificatesIn(authority));
     }
 

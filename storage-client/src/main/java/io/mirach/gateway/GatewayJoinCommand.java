@@ -1,9 +1,11 @@
 package io.mirach.gateway;
 
 import io.mirach.cli.ExitCode;
+import io.mirach.cli.Secrets;
 import io.mirach.model.trust.Role;
 import io.mirach.tls.JoinCode;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,12 +21,16 @@ import picocli.CommandLine.Spec;
             "A running gateway keeps serving, and switches to TLS within seconds."
                     + " The command is safe to retry."
         },
-        footer = {"", "Example:", "  mirach gateway join MG1-..."})
+        footer = {"", "Example:", "  mirach gateway join"})
 final class GatewayJoinCommand implements Callable<Integer> {
     @Spec CommandSpec spec;
 
-    @Parameters(paramLabel = "CODE", description = "The join token from 'mirach gateway add'.")
-    String text;
+    @Parameters(
+            paramLabel = "TOKEN",
+            arity = "0..1",
+            description =
+                    "The join token from 'mirach gateway add'. Default: ask for it, or read standard input.")
+    Optional<String> text = Optional.empty();
 
     @Option(
             names = "--config",
@@ -35,7 +41,9 @@ final class GatewayJoinCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        JoinCode code = JoinCode.parse(Role.GATEWAY.kind(), text);
+        JoinCode code =
+                JoinCode.parse(
+                        Role.GATEWAY.kind(), text.orElseGet(() -> Secrets.ask(spec, "join token")));
         GatewayConfig read = GatewayConfigFile.read(config);
         GatewayJoin.Joined joined = GatewayJoin.redeem(code, read);
         spec.commandLine()

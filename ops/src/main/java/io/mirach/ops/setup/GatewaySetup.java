@@ -164,7 +164,7 @@ final class GatewaySetup {
                                     + other.get().clusterId()
                                     + ", and knows none of the token's nodes")
                     .withRemedy(
-                            "to start over, run 'mirach reset gateway'; if it is the same cluster, run 'mirach gateway join TOKEN'");
+                            "to start over, run 'mirach reset gateway'; if it is the same cluster, run 'mirach gateway join'");
         }
         List<NodeAddress> ports = new ArrayList<>();
         for (NbdAddress address : config.listen()) {

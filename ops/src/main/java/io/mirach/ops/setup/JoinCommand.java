@@ -6,6 +6,7 @@ import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.ExitCode;
+import io.mirach.cli.Secrets;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -34,8 +35,8 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Examples:",
-            "  mirach join MJ1-... --disk /dev/nvme1n1    # a node",
-            "  mirach join MG1-...                        # a gateway"
+            "  mirach join --disk /dev/nvme1n1    # a node",
+            "  mirach join                        # a gateway"
         })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class JoinCommand implements Callable<Integer> {
@@ -43,9 +44,10 @@ final class JoinCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "TOKEN",
+            arity = "0..1",
             description =
-                    "The join token from 'mirach setup', 'mirach node invite' or 'mirach gateway add'.")
-    String text = "";
+                    "The join token from 'mirach setup', 'mirach node invite' or 'mirach gateway add'. Default: ask for it, or read standard input.")
+    Optional<String> given = Optional.empty();
 
     @Mixin NodeOptions options = new NodeOptions();
 
@@ -58,6 +60,7 @@ final class JoinCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        String text = given.orElseGet(() -> Secrets.ask(spec, "join token"));
         boolean gateway = text.matches("(?s)\\W*MG1-.*");
         JoinCode token = JoinCode.parse((gateway ? Role.GATEWAY : Role.NODE).kind(), text);
         if (gateway ? options.describeNode() : config.isPresent()) {
@@ -69,7 +72,7 @@ final class JoinCommand implements Callable<Integer> {
                     .withRemedy(
                             gateway
                                     ? "leave out the options"
-                                    : "to join a node that you run yourself, use 'mirach node join TOKEN'");
+                                    : "to join a node that you run yourself, use 'mirach node join'");
         }
         Machine machine = Machine.of(spec);
         if (config.isPresent()) {

@@ -4,6 +4,7 @@ import io.mirach.admin.access.FoundRequest;
 import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.RekeyRequest;
 import io.mirach.admin.access.RekeyView;
+import io.mirach.cli.Secrets;
 import io.mirach.cli.access.RekeyCommand;
 import io.mirach.ops.disk.EncryptedDisks;
 import io.mirach.ops.disk.RecoveryKeyFolder;
@@ -117,7 +118,7 @@ final class SetupCommand implements Callable<Integer> {
         if (!view.codes().isEmpty()) {
             machine.tell("Add each node's disks to its command, with --disk.");
         }
-        RekeyCommand.print(view, "mirach join", spec.commandLine().getOut(), machine::tell);
+        RekeyCommand.print(view, "mirach join", spec, machine::tell);
     }
 
     /** A repeated run makes no second key, which somebody could take for the cluster's. */
@@ -186,10 +187,10 @@ final class SetupCommand implements Callable<Integer> {
                             + ", which is ready");
         } else {
             machine.tell(
-                    "Run one of these commands on each other node, as root, and add that node's disks with --disk.");
+                    "Join each other node as root, with a token of its own, and add that node's disks with --disk.");
             machine.tell(
                     "Each token works once, within 24 hours. Unused tokens of earlier runs are revoked.");
-            view.codes().forEach(token -> out.println("mirach join " + token));
+            Secrets.printCommand(spec, "mirach join", view.codes());
         }
         out.flush();
     }

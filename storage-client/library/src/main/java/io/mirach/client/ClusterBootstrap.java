@@ -74,8 +74,7 @@ final class ClusterBootstrap {
         }
         String detail = String.join("; ", failures);
         if (refusals == endpoints.size()) {
-            throw new MirachException(ErrorCode.UNAUTHENTICATED, detail)
-                    .withRemedy("mirach login CODE");
+            throw new MirachException(ErrorCode.UNAUTHENTICATED, detail).withRemedy("mirach login");
         }
         if (uninitialised) {
             throw new MirachException(ErrorCode.NOT_INITIALISED, detail)

@@ -138,13 +138,13 @@ public final class Authenticator {
                             ErrorCode.UNAUTHENTICATED,
                             "this node has a state-dir, and waits to join a closed cluster")
                     .withRemedy(
-                            "on it, as root: 'mirach setup' or 'mirach join TOKEN'; see docs/setup.md");
+                            "on it, as root: 'mirach setup' or 'mirach join'; see docs/setup.md");
         }
         return new MirachException(
                         ErrorCode.UNAUTHENTICATED,
                         "a token or key is missing, unknown, expired or revoked")
                 .withRemedy(
-                        "mirach login CODE; an administrator, or root on a node, gets one by 'mirach user add'. With single sign-on: mirach login --sso");
+                        "mirach login; an administrator, or root on a node, gets one by 'mirach user add'. With single sign-on: mirach login --sso");
     }
 
     /** Notes a refusal for the audit log. */

@@ -51,7 +51,7 @@ public record JoinCode(String kind, String secret, Map<String, String> contacts)
                         throw new MirachException(
                                         ErrorCode.INVALID_ARGUMENT,
                                         "this code is for a " + other + ", not a " + kind)
-                                .withRemedy(COMMANDS.get(other) + " CODE");
+                                .withRemedy(COMMANDS.get(other));
                     }
                 });
         try {
@@ -114,9 +114,9 @@ public record JoinCode(String kind, String secret, Map<String, String> contacts)
                         .encodeToString(Arrays.copyOf(out.array(), out.position()));
     }
 
-    /** What its holder has to run. */
+    /** What its holder has to run, without the code. */
     public String command() {
-        return COMMANDS.get(kind) + " " + text();
+        return COMMANDS.get(kind);
     }
 
     public List<HttpEndpoint> endpoints() {

@@ -57,6 +57,6 @@ class JoinCodeTest {
         assertThatThrownBy(() -> JoinCode.parse("node", CODE.text()))
                 .isInstanceOfSatisfying(
                         MirachException.class,
-                        e -> assertThat(e.remedy()).isEqualTo("mirach gateway join CODE"));
+                        e -> assertThat(e.remedy()).isEqualTo("mirach gateway join"));
     }
 }

@@ -7,6 +7,7 @@ import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.CodeView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.Secrets;
 import io.mirach.cli.Wording;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -56,10 +57,11 @@ abstract class InviteCommand extends ChangeCommand {
                                 + where()
                                 + "; it works once, until "
                                 + Wording.moment(made.expiresAtMs()));
-        out.println(command(JoinCode.parse(grant().role().kind(), made.code())));
+        JoinCode code = JoinCode.parse(grant().role().kind(), made.code());
+        Secrets.printCommand(spec, command(code), List.of(code.text()));
     }
 
-    /** The command that the token's holder runs. */
+    /** The command that the token's holder runs, without the token. */
     String command(JoinCode code) {
         return code.command();
     }

@@ -10,6 +10,7 @@ import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.Login;
 import io.mirach.cli.MirachCommand;
+import io.mirach.cli.Secrets;
 import io.mirach.cli.Wording;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Sha256;
@@ -47,7 +48,7 @@ final class LoginCommands {
             footer = {
                 "",
                 "Examples:",
-                "  mirach login MU1-...",
+                "  mirach login",
                 "  mirach login --sso --endpoint node1:7480 --ca-file ca.pem",
                 "  mirach login --sso"
             })
@@ -57,7 +58,8 @@ final class LoginCommands {
         @Parameters(
                 paramLabel = "CODE",
                 arity = "0..1",
-                description = "The login code from 'mirach user add'.")
+                description =
+                        "The login code from 'mirach user add'. Default: ask for it, or read standard input.")
         Optional<String> text = Optional.empty();
 
         @Option(
@@ -82,7 +84,8 @@ final class LoginCommands {
         Optional<Path> caFile = Optional.empty();
 
         private JoinView withCode(Login login) {
-            JoinCode code = JoinCode.parse("user", text.orElseThrow());
+            JoinCode code =
+                    JoinCode.parse("user", text.orElseGet(() -> Secrets.ask(spec, "login code")));
             login.requireWritable();
             String secret = Token.newSecret();
             JoinView joined =
@@ -117,7 +120,7 @@ final class LoginCommands {
 
         @Override
         public Integer call() throws InterruptedException {
-            if (sso == text.isPresent() || (!sso && (endpoint.isPresent() || caFile.isPresent()))) {
+            if (sso ? text.isPresent() : endpoint.isPresent() || caFile.isPresent()) {
                 throw new MirachException(
                                 ErrorCode.INVALID_ARGUMENT,
                                 "give either a login code, or --sso and its options")

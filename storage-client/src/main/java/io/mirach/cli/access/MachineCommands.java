@@ -8,6 +8,7 @@ import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.Secrets;
 import io.mirach.model.trust.Role;
 import io.mirach.tls.JoinCode;
 import java.io.PrintWriter;
@@ -67,7 +68,7 @@ final class MachineCommands {
 
         @Override
         String command(JoinCode code) {
-            return "mirach join " + code.text();
+            return "mirach join";
         }
     }
 
@@ -77,12 +78,14 @@ final class MachineCommands {
                 "Join this machine's running node to a cluster with a join token.",
                 "Run this command as root. It is safe to retry."
             },
-            footer = {"", "Example:", "  mirach node join MJ1-..."})
+            footer = {"", "Example:", "  mirach node join"})
     static final class JoinNode extends ChangeCommand {
         @Parameters(
-                paramLabel = "CODE",
-                description = "The join token from 'mirach cluster init' or 'mirach node invite'.")
-        String code;
+                paramLabel = "TOKEN",
+                arity = "0..1",
+                description =
+                        "The join token from 'mirach cluster init' or 'mirach node invite'. Default: ask for it, or read standard input.")
+        Optional<String> code = Optional.empty();
 
         @Override
         protected boolean isForThisNode() {
@@ -90,7 +93,8 @@ final class MachineCommands {
         }
 
         private JoinCode parsed() {
-            return JoinCode.parse(Role.NODE.kind(), code);
+            code = code.or(() -> Optional.of(Secrets.ask(spec, "join token")));
+            return JoinCode.parse(Role.NODE.kind(), code.orElseThrow());
         }
 
         @Override
@@ -111,7 +115,8 @@ final class MachineCommands {
 
         @Override
         protected void change(AdminClient client, PrintWriter out) {
-            FoundingView view = new AccessClient(client).joinNode(new NodeJoinRequest(code));
+            FoundingView view =
+                    new AccessClient(client).joinNode(new NodeJoinRequest(parsed().text()));
             out.println(
                     "this node has joined cluster "
                             + view.clusterId()
@@ -204,7 +209,7 @@ final class MachineCommands {
         @Override
         String command(JoinCode code) {
             // A backup worker needs keys and credentials, so a token alone cannot set it up.
-            return backups ? code.command() : "mirach join " + code.text();
+            return backups ? code.command() : "mirach join";
         }
     }
 }

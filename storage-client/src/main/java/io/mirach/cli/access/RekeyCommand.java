@@ -9,6 +9,7 @@ import io.mirach.admin.access.AccessView;
 import io.mirach.admin.access.RekeyRequest;
 import io.mirach.admin.access.RekeyView;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.Secrets;
 import io.mirach.model.Printable;
 import io.mirach.model.ShellWord;
 import io.mirach.model.trust.Role;
@@ -18,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** {@code mirach cluster rekey}, and the words that {@code mirach setup --rekey} shares with it. */
@@ -67,7 +69,8 @@ public final class RekeyCommand extends ChangeCommand {
      * @param join how a join command begins
      * @param tell gets the lines that are no commands to run on other nodes
      */
-    public static void print(RekeyView view, String join, PrintWriter out, Consumer<String> tell) {
+    public static void print(RekeyView view, String join, CommandSpec spec, Consumer<String> tell) {
+        PrintWriter out = spec.commandLine().getOut();
         if (view.codes().isEmpty()) {
             out.println("no further node of cluster " + view.clusterId() + " has to join");
         }
@@ -75,8 +78,7 @@ public final class RekeyCommand extends ChangeCommand {
                 .forEach(
                         (node, token) -> {
                             tell.accept("On " + node + ", as root:");
-                            out.println(join + " " + token);
-                            out.flush();
+                            Secrets.printCommand(spec, join, List.of(token));
                         });
         out.flush();
         if (!view.quorum()) {
@@ -133,7 +135,7 @@ public final class RekeyCommand extends ChangeCommand {
         } else {
             confirm(warning(without), WORD);
         }
-        print(access.rekey(new RekeyRequest(without)), "mirach node join", out, progress()::tell);
+        print(access.rekey(new RekeyRequest(without)), "mirach node join", spec, progress()::tell);
     }
 
     /** A token with other rights would detach the gateway's volumes. */

@@ -5,14 +5,12 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.alert.AddAlertRequest;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.cli.ChangeCommand;
-import io.mirach.cli.CliContext;
-import io.mirach.cli.MirachCommand;
+import io.mirach.cli.Secrets;
 import io.mirach.model.alert.AlertTarget;
 import io.mirach.model.alert.MailSettings;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Pem;
-import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -47,9 +45,10 @@ final class AlertAddCommands {
         @Option(
                 names = "--heartbeat",
                 paramLabel = "URL",
+                arity = "0..1",
                 description =
                         "An outside monitor that the cluster calls every five minutes. Only it"
-                                + " can notice that the whole site is down.")
+                                + " can notice that the whole site is down. Without URL: ask for it, or read the next line of standard input.")
         Optional<String> heartbeat = Optional.empty();
 
         @Option(
@@ -68,6 +67,14 @@ final class AlertAddCommands {
 
         abstract Optional<String> webhookUrl();
 
+        private Optional<String> heartbeatUrl() {
+            return heartbeat.map(
+                    url ->
+                            url.isEmpty()
+                                    ? secret(Optional.empty(), "heartbeat URL", "https://HEARTBEAT")
+                                    : url);
+        }
+
         private AddAlertRequest request() {
             if (request.isEmpty()) {
                 try {
@@ -75,7 +82,11 @@ final class AlertAddCommands {
                     Optional<String> ca = caFile.map(file -> Pem.of(Pem.certificates(read(file))));
                     AlertTarget target =
                             new AlertTarget(
-                                    name.orElse(spec.name()), mail(), webhookUrl(), heartbeat, ca);
+                                    name.orElse(spec.name()),
+                                    mail(),
+                                    webhookUrl(),
+                                    heartbeatUrl(),
+                                    ca);
                     request = Optional.of(new AddAlertRequest(target, Optional.of(replace)));
                 } catch (IllegalArgumentException e) {
                     throw new MirachException(
@@ -93,7 +104,9 @@ final class AlertAddCommands {
                 return placeholder;
             }
             String text =
-                    file.map(Add::read).orElseGet(() -> ask(what)).replaceFirst("\r?\n\\z", "");
+                    file.map(Add::read)
+                            .orElseGet(() -> Secrets.ask(spec, what))
+                            .replaceFirst("\r?\n\\z", "");
             if (text.isEmpty()) {
                 throw new IllegalArgumentException(
                         "the " + what + " is empty; give it in a file, or on standard input");
@@ -101,38 +114,20 @@ final class AlertAddCommands {
             return text;
         }
 
-        private String ask(String what) {
-            CliContext context = MirachCommand.contextOf(spec);
-            Console console = System.console();
-            if (context.terminal() && console != null) {
-                char[] typed = console.readPassword("%s: ", what);
-                return typed == null ? "" : new String(typed);
-            }
-            try {
-                return read(context.input(), "standard input");
-            } catch (IOException e) {
-                throw new IllegalArgumentException("cannot read standard input: " + e, e);
-            }
-        }
-
         private static String read(Path file) {
             try (InputStream in = Files.newInputStream(file)) {
-                return read(in, file.toString());
+                byte[] bytes = in.readNBytes(AlertTarget.MAX_CA_CHARS + 1);
+                if (bytes.length > AlertTarget.MAX_CA_CHARS) {
+                    throw new IllegalArgumentException(
+                            file + " has more than " + AlertTarget.MAX_CA_CHARS + " bytes");
+                }
+                return new String(bytes, StandardCharsets.UTF_8);
             } catch (IOException e) {
                 // Not its name: that may be the secret itself, given by mistake.
                 throw new IllegalArgumentException(
                         "a file that an option names cannot be read: "
                                 + e.getClass().getSimpleName());
             }
-        }
-
-        private static String read(InputStream in, String source) throws IOException {
-            byte[] bytes = in.readNBytes(AlertTarget.MAX_CA_CHARS + 1);
-            if (bytes.length > AlertTarget.MAX_CA_CHARS) {
-                throw new IllegalArgumentException(
-                        source + " has more than " + AlertTarget.MAX_CA_CHARS + " bytes");
-            }
-            return new String(bytes, StandardCharsets.UTF_8);
         }
 
         @Override

@@ -15,11 +15,10 @@ import io.mirach.admin.access.FoundingView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Progress;
 import io.mirach.cli.ReadCommand;
-import io.mirach.model.trust.Role;
+import io.mirach.cli.Secrets;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
-import io.mirach.tls.JoinCode;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -93,15 +92,14 @@ public final class ClusterCommands {
             }
         }
 
-        private void found(AdminClient client, PrintWriter out) {
+        private void found(AdminClient client) {
             FoundingView view = new AccessClient(client).found(founding());
             progress()
                     .tell(
                             view.missingNodes() == 0
                                     ? "cluster " + view.clusterId() + " is formed"
-                                    : "run one of these on each other node as root, within 24 h; the last one forms the cluster");
-            view.codes()
-                    .forEach(code -> out.println(JoinCode.parse(Role.NODE.kind(), code).command()));
+                                    : "join each other node as root, with a token of its own, within 24 h; the last one forms the cluster");
+            Secrets.printCommand(spec, "mirach node join", view.codes());
         }
 
         private InitRequest body() {
@@ -170,7 +168,7 @@ public final class ClusterCommands {
         @Override
         protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
             if (isForThisNode()) {
-                found(client, out);
+                found(client);
                 return;
             }
             Progress progress = progress();
@@ -224,7 +222,7 @@ public final class ClusterCommands {
         protected void print(ClusterView cluster, PrintWriter out) {
             if (!cluster.initialised()) {
                 out.println(
-                        "uninitialised; create a cluster with 'mirach setup', or join one with 'mirach join TOKEN'");
+                        "uninitialised; create a cluster with 'mirach setup', or join one with 'mirach join'");
                 return;
             }
             out.println("cluster      " + cluster.clusterId().map(UUID::toString).orElse("-"));

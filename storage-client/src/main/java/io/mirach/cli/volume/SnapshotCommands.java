@@ -284,6 +284,9 @@ public final class SnapshotCommands {
                                 + " while clones need them.")
         boolean deferred;
 
+        @Option(names = "--yes", description = "Do not ask for confirmation at a terminal.")
+        boolean yes;
+
         private List<SnapshotName> snapshots() {
             return names.stream().map(SnapshotCommands::parsed).toList();
         }
@@ -323,6 +326,7 @@ public final class SnapshotCommands {
 
         @Override
         protected void change(AdminClient client, PrintWriter out) {
+            confirmLoss(client, yes);
             for (SnapshotName name : snapshots()) {
                 if (deferred) {
                     client.deleteSnapshotDeferred(name);

@@ -169,6 +169,9 @@ public final class TrashCommands {
         @Option(names = "--all", description = "Purge all volumes in the trash.")
         boolean all;
 
+        @Option(names = "--yes", description = "Do not ask for confirmation at a terminal.")
+        boolean yes;
+
         @Override
         protected List<AdminCall> requests() {
             if (all == !name.isEmpty() || (all && id.isPresent())) {
@@ -193,6 +196,7 @@ public final class TrashCommands {
 
         @Override
         protected void change(AdminClient client, PrintWriter out) {
+            confirmLoss(client, yes);
             if (all) {
                 client.emptyTrash();
                 out.println("emptied the trash");

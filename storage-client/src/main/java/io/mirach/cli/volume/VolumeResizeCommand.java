@@ -63,6 +63,9 @@ final class VolumeResizeCommand extends ChangeCommand {
             description = "Allow a smaller size, and discard the data beyond it.")
     boolean shrink;
 
+    @Option(names = "--yes", description = "Do not ask for confirmation at a terminal.")
+    boolean yes;
+
     /** Read once, so that a relative size means the same in every step and retry. */
     private OptionalLong sizeBeforeBytes = OptionalLong.empty();
 
@@ -136,6 +139,9 @@ final class VolumeResizeCommand extends ChangeCommand {
 
     @Override
     protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+        if (shrink) {
+            confirmLoss(client, yes);
+        }
         VolumeView resized = client.resizeVolume(name, body());
         if (resized.resizingToBytes().isPresent()) {
             resized =

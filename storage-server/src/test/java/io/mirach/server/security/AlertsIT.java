@@ -129,8 +129,8 @@ class AlertsIT {
     }
 
     private void byWebhook(WebhookServer hook) {
-        String add = "alert add webhook --heartbeat " + hook.url("/beat-" + TOKEN);
-        run(0, add, hook.url("/" + TOKEN));
+        String add = "alert add webhook --heartbeat";
+        run(0, add, hook.url("/" + TOKEN) + "\n" + hook.url("/beat-" + TOKEN));
         assertThat(hook.requests)
                 .filteredOn(request -> request.body().contains("\"kind\":\"TEST\""))
                 .hasSize(3);

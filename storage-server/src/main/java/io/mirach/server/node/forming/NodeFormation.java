@@ -247,7 +247,7 @@ public final class NodeFormation implements ClusterFormation {
         return notInitialised(
                 "this node belongs to no cluster yet",
                 security.authenticator().isClosed()
-                        ? "create a cluster with 'mirach setup', or join one with 'mirach join TOKEN'; a node that you configured by hand uses 'mirach cluster init' or 'mirach node join CODE'"
+                        ? "create a cluster with 'mirach setup', or join one with 'mirach join'; a node that you configured by hand uses 'mirach cluster init' or 'mirach node join'"
                         : "mirach cluster init --endpoint HOST:PORT,HOST:PORT,HOST:PORT");
     }
 
