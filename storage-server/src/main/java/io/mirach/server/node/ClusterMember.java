@@ -126,7 +126,7 @@ public final class ClusterMember implements AutoCloseable {
                                         .flatMap(HostedGroups::metaLog),
                         links.routing());
         this.metaServices = new MetaServices(config, self, links, meta, threads);
-        this.securityServices = new SecurityServices(config, links, meta, threads, loops);
+        this.securityServices = new SecurityServices(config, identity, links, meta, threads, loops);
         opened.push(securityServices::close);
         StoreMemory memory =
                 new StoreMemory(config.store(), identity.disks().roster().dirs().size());

@@ -9,6 +9,8 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.dir.KeptTime;
+import io.mirach.server.node.dir.NodeIdentity;
 import io.mirach.server.node.forming.NodeSecurity;
 import io.mirach.server.security.AuditFeed;
 import io.mirach.server.security.LogoutExchange;
@@ -38,6 +40,7 @@ final class SecurityServices implements AutoCloseable {
     private final MetaGroup meta;
     private final TrustService service;
     private final ClockExchange clocks;
+    private final KeptTime keptTime;
     private final VolumeGuard guard;
     private final TrustFollower follower;
     private final NewKeys newKeys;
@@ -46,12 +49,14 @@ final class SecurityServices implements AutoCloseable {
 
     SecurityServices(
             NodeConfig config,
+            NodeIdentity identity,
             ClusterLinks links,
             MetaGroup meta,
             MemberThreads threads,
             EventLoops loops) {
         this.own = links.security();
         this.meta = meta;
+        this.keptTime = KeptTime.open(identity, own.clock());
         this.clocks =
                 new ClockExchange(
                         config.name(),
@@ -112,6 +117,7 @@ final class SecurityServices implements AutoCloseable {
 
     void start(ScheduledExecutorService thread) {
         Pulse.start(thread, Duration.ZERO, ClockExchange.INTERVAL, clocks::tick);
+        Pulse.start(thread, ClockExchange.INTERVAL, ClockExchange.INTERVAL, keptTime::tick);
         follower.start();
         feed.ifPresent(AuditFeed::start);
         if (own.keyring().folder().isPresent()) {

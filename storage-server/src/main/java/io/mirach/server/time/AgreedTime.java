@@ -24,6 +24,8 @@ public record AgreedTime(
         UNCONFIRMED,
         /** A majority has jumped; the time runs on from before that. */
         JUMPED,
+        /** As {@link #JUMPED}, but since the start: the nodes may really have been off so long. */
+        RESUMED,
         /** The jump has lasted, so the time has followed it. It may yet be undone. */
         FOLLOWED
     }
@@ -63,10 +65,10 @@ public record AgreedTime(
 
     /**
      * Fails with CONFLICT unless a lock can be counted from now: nobody could shorten one that came
-     * out too long.
+     * out too long, and one that is counted from before an outage ends early.
      */
     public void requireFitToLock() {
-        if (state == State.UNKNOWN || state == State.FOLLOWED) {
+        if (state == State.UNKNOWN || state == State.RESUMED || state == State.FOLLOWED) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "the nodes' clocks differ or have jumped, so a lock cannot be counted from now")

@@ -1,5 +1,6 @@
 package io.mirach.server.time;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.time.AgreedTime.State;
 import java.time.Clock;
@@ -27,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * voters' wall clocks can set it. So a single wall clock moves nothing, not even this node's.
  *
  * <p>All times are kept as offsets from the monotonic clock, so that readings stay comparable as
- * they age. Nothing is logged or stored. Thread-safe; never blocks.
+ * they age. Nodes that all start together go on from the newest time that one of them has stored.
+ * Thread-safe; never blocks.
  */
 public final class ClusterClock extends Clock {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterClock.class);
@@ -40,6 +42,12 @@ public final class ClusterClock extends Clock {
 
     static final long FOLLOW_AFTER_MS = Duration.ofMinutes(10).toMillis();
     static final long LONGEST_PAUSE_MS = Duration.ofDays(1).toMillis();
+
+    /** How often a node stores its {@link #keptMs}. */
+    public static final long STORE_EVERY_MS = Duration.ofMinutes(1).toMillis();
+
+    // After a shorter outage the clocks are believed. A wrong time zone is off by more.
+    static final long BELIEVED_OUTAGE_MS = Duration.ofMinutes(10).toMillis();
     private static final long READING_LIFE_MS = 15_000;
     private static final long SKEW_LIFE_MS = 45_000;
     private static final long ROUNDING_MS = 20;
@@ -49,14 +57,23 @@ public final class ClusterClock extends Clock {
      *
      * @param keptMs its time without a jump that is not accepted yet; empty until it has one
      * @param jumpAgeMs for how long that jump has lasted; 0 without one
+     * @param recalledMs the time that it had stored before its start, as if no outage lay between
      */
-    record Reading(long wallMs, Optional<Long> keptMs, long jumpAgeMs) {}
+    record Reading(
+            long wallMs,
+            Optional<Long> keptMs,
+            long jumpAgeMs,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> recalledMs) {}
 
-    private record Heard(long wall, Optional<Long> kept, long jumpAgeMs, long atMs) {}
+    private record Heard(
+            long wall, Optional<Long> kept, long jumpAgeMs, Optional<Long> recalled, long atMs) {}
 
     private record Skew(long aheadMs, long atMs) {}
 
-    private record Jump(long to, long sinceMs) {}
+    /**
+     * @param atStart whether it was there when this node started, and so may be an outage
+     */
+    private record Jump(long to, long sinceMs, boolean atStart) {}
 
     /** A majority is at or past {@code low}, and a majority at or before {@code high}. */
     private record Span(long low, long high) {
@@ -83,6 +100,7 @@ public final class ClusterClock extends Clock {
     private final Map<String, Skew> skews = new TreeMap<>();
     private Optional<Span> walls = Optional.empty();
     private Optional<Long> kept = Optional.empty();
+    private Optional<Long> recalled = Optional.empty();
     private Optional<Jump> jump = Optional.empty();
 
     public ClusterClock(LongSupplier wallMs, LongSupplier nanoTime) {
@@ -94,19 +112,30 @@ public final class ClusterClock extends Clock {
         return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong());
     }
 
+    /** Takes a {@link #keptMs} from before the start. Of several, the newest counts. */
+    public synchronized void recall(long storedMs) {
+        long offset = storedMs - steadyMs();
+        recalled = Optional.of(Math.max(offset, recalled.orElse(offset)));
+    }
+
+    /** The time without a jump that is not accepted yet; empty until this node has one. */
+    public synchronized Optional<Long> keptMs() {
+        return kept.map(offset -> steadyMs() + offset);
+    }
+
     public synchronized AgreedTime time() {
         long steady = steadyMs();
         if (kept.isEmpty()) {
-            long own = wallMs.getAsLong();
-            return walls.map(
-                            span ->
-                                    new AgreedTime(
-                                            State.UNKNOWN,
-                                            steady + span.low(),
-                                            steady + span.low(),
-                                            steady + span.high(),
-                                            0))
-                    .orElse(new AgreedTime(State.UNKNOWN, own, own, own, 0));
+            long own = wallMs.getAsLong() - steady;
+            Span span = walls.orElse(new Span(own, own));
+            // Clocks that are behind must not revive a token.
+            long now = steady + Math.max(span.low(), recalled.orElse(span.low()));
+            return new AgreedTime(
+                    State.UNKNOWN,
+                    now,
+                    steady + span.low(),
+                    Math.max(now, steady + span.high()),
+                    0);
         }
         long now = steady + kept.get();
         if (jump.isPresent()) {
@@ -114,7 +143,7 @@ public final class ClusterClock extends Clock {
             long ageMs = steady - jump.get().sinceMs();
             boolean follows = ageMs >= FOLLOW_AFTER_MS;
             return new AgreedTime(
-                    follows ? State.FOLLOWED : State.JUMPED,
+                    follows ? State.FOLLOWED : jump.get().atStart() ? State.RESUMED : State.JUMPED,
                     follows ? jumped : now,
                     Math.min(now, jumped),
                     Math.max(now, jumped),
@@ -166,7 +195,8 @@ public final class ClusterClock extends Clock {
         return new Reading(
                 wallMs.getAsLong(),
                 kept.map(offset -> steady + offset),
-                jump.map(known -> steady - known.sinceMs()).orElse(0L));
+                jump.map(known -> steady - known.sinceMs()).orElse(0L),
+                recalled.map(offset -> steady + offset));
     }
 
     /**
@@ -184,6 +214,7 @@ public final class ClusterClock extends Clock {
                             reading.wallMs() - atMs,
                             reading.keptMs().map(ms -> ms - atMs),
                             reading.jumpAgeMs(),
+                            reading.recalledMs().map(ms -> ms - atMs),
                             atMs));
         }
     }
@@ -210,7 +241,8 @@ public final class ClusterClock extends Clock {
                             .or(
                                     () ->
                                             Optional.of(span.low())
-                                                    .filter(low -> agree(low, span.high())))
+                                                    .filter(low -> agree(low, span.high()))
+                                                    .map(this::afterOutage))
                             .map(
                                     own ->
                                             Span.of(theirs.stream(), majority)
@@ -222,18 +254,32 @@ public final class ClusterClock extends Clock {
         firstVote.complete(null);
     }
 
+    /** The time to go on from, if no voter has one and their wall clocks agree. */
+    private long afterOutage(long wall) {
+        return readings.values().stream()
+                .flatMap(heard -> heard.recalled().stream())
+                .max(Long::compare)
+                .filter(last -> wall - last < -TOLERANCE_MS || wall - last > BELIEVED_OUTAGE_MS)
+                // Nothing new may be dated before what happened since that time was stored.
+                .map(last -> last + STORE_EVERY_MS)
+                .orElse(wall);
+    }
+
     /**
      * @param first whether this node had no time until now
      */
     private void follow(long own, long to, long steady, boolean first) {
         if (!agree(own, to)) {
             jump =
-                    Optional.of(
-                            new Jump(
-                                    to,
-                                    jump.filter(known -> agree(known.to(), to))
-                                            .map(Jump::sinceMs)
-                                            .orElseGet(() -> steady - noticed(to - own, first))));
+                    jump.filter(known -> agree(known.to(), to))
+                            .map(known -> new Jump(to, known.sinceMs(), known.atStart()))
+                            .or(
+                                    () ->
+                                            Optional.of(
+                                                    new Jump(
+                                                            to,
+                                                            steady - noticed(to - own, first),
+                                                            first)));
             if (steady - jump.get().sinceMs() < pauseMs(to - own)) {
                 return;
             }

@@ -55,6 +55,17 @@ class ClusterClockTest {
             restart();
         }
 
+        /** Returns what starts it again, with the time that it has stored. */
+        private Runnable stop() {
+            long storedMs = clock.keptMs().orElseThrow();
+            refusal = Optional.of(ErrorCode.UNREACHABLE);
+            return () -> {
+                refusal = Optional.empty();
+                restart();
+                clock.recall(storedMs);
+            };
+        }
+
         private void restart() {
             clock =
                     new ClusterClock(
@@ -94,6 +105,14 @@ class ClusterClockTest {
     private void setAll(long aheadMs) {
         all.forEach(node -> node.aheadMs = aheadMs);
         pass(1000);
+    }
+
+    private void outage(long ms, long aheadMs) {
+        List<Runnable> starts = all.stream().map(Node::stop).toList();
+        trueMs += ms;
+        all.forEach(node -> node.aheadMs = aheadMs);
+        starts.forEach(Runnable::run);
+        pass(0);
     }
 
     private void assertTime(Node node, State state, long aheadMs) {
@@ -150,6 +169,55 @@ class ClusterClockTest {
         pass(DAY - ClusterClock.FOLLOW_AFTER_MS);
         assertTime(a, State.AGREED, YEAR);
         assertThat(a.clock.time().toUnlock(locked)).isEqualTo(trueMs + YEAR);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {YEAR, -YEAR})
+    void startsWithWrongClocksEndNothingUntilTheClocksAreSet(long aheadMs) {
+        pass(0);
+        List<Snapshot> locked = lockedUntil(trueMs + 30 * DAY);
+        for (int start = 0; start < 3; start++) {
+            outage(ClusterClock.STORE_EVERY_MS, aheadMs);
+            all.forEach(node -> assertTime(node, State.RESUMED, 0));
+            pass(DAY / 2);
+            AgreedTime time = a.clock.time();
+            assertThat(time.expires()).isFalse();
+            assertThat(locked.get(0).protection().isLocked(time.passedMs())).isTrue();
+        }
+        setAll(0);
+        all.forEach(node -> assertTime(node, State.AGREED, 0));
+    }
+
+    @Test
+    void aLongOutagePausesExpiryForADayAndAShortOneNotAtAll() {
+        pass(0);
+        outage(ClusterClock.BELIEVED_OUTAGE_MS, 0);
+        assertTime(a, State.AGREED, 0);
+
+        outage(7 * DAY, 0);
+        assertThatThrownBy(a.clock.time()::requireFitToLock).isInstanceOf(MirachException.class);
+        pass(ClusterClock.FOLLOW_AFTER_MS);
+        assertTime(a, State.FOLLOWED, 0);
+        pass(DAY);
+        assertTime(a, State.AGREED, 0);
+    }
+
+    @Test
+    void theOldTimeOfAMemberThatWasAwayPausesNothing() {
+        pass(0);
+        Runnable startA = a.stop();
+        pass(30 * DAY);
+        List.of(b.stop(), c.stop(), startA).forEach(Runnable::run);
+        pass(1000);
+        all.forEach(node -> assertTime(node, State.AGREED, 0));
+    }
+
+    @Test
+    void aNodeThatStartsAloneDoesNotGoBackBehindItsStoredTime() {
+        pass(0);
+        a.aheadMs = -YEAR;
+        a.stop().run();
+        assertTime(a, State.UNKNOWN, 0);
     }
 
     @Test

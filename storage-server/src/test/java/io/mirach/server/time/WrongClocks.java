@@ -47,7 +47,8 @@ public final class WrongClocks {
         for (int i = 0; i < aheadMs.length; i++) {
             clock.heard(
                     VOTERS.get(i),
-                    new ClusterClock.Reading(truth.millis() + aheadMs[i], keptMs, jumpAgeMs),
+                    new ClusterClock.Reading(
+                            truth.millis() + aheadMs[i], keptMs, jumpAgeMs, Optional.empty()),
                     clock.steadyMs());
         }
         clock.vote(Set.copyOf(VOTERS));

@@ -50,7 +50,8 @@ final class ClockHealth {
                             : "for "
                                     + span(time.pauseLeftMs())
                                     + " more: most clocks have jumped by "
-                                    + span(time.latestMs() - time.earliestMs());
+                                    + span(time.latestMs() - time.earliestMs())
+                                    + ", or the cluster was off that long";
             reasons.add(
                     new Reason(
                             Health.WARN,

@@ -20,6 +20,6 @@ class ClockHealthTest {
                 .extracting(reason -> reason.code() + ": " + reason.detail())
                 .containsExactly(
                         "CLOCK_DIFFERS: the clock of node node-2 is 90 s behind",
-                        "EXPIRY_PAUSED: snapshots and the trash do not expire for 24 h more: most clocks have jumped by 365 d");
+                        "EXPIRY_PAUSED: snapshots and the trash do not expire for 24 h more: most clocks have jumped by 365 d, or the cluster was off that long");
     }
 }
