@@ -19,7 +19,10 @@ import { projectChoices } from "../volumes/actions/targets.js";
 /** @import { Action, Plan } from "../forms/form.js" */
 /** @import { PageProps } from "../frame/pages.js" */
 
-const KINDS = { TOKEN: "Token", CODE: "Unused one-time code", KEY: "Key" };
+const KINDS = { DISABLED: "Disabled by a recovery", TOKEN: "Token", CODE: "Unused one-time code", KEY: "Key" };
+
+/** @param {string} kind */
+const noun = (kind) => (kind === "DISABLED" ? "credential" : kind.toLowerCase());
 
 /** @param {Access} access */
 function reach({ projects, ordersOf, backups }) {
@@ -119,7 +122,7 @@ const createToken = grant(
 /** @param {Access} access */
 const revoke = ({ id, name, kind }) =>
   action("Revoke", "GRANT", () => ({
-    title: `Revoke this ${kind.toLowerCase()} of ${name}`,
+    title: `Revoke this ${noun(kind)} of ${name}`,
     verb: "Revoke",
     plan: () => ({
       orders: [order(mirach("access revoke id", [id]), remove(v1`/access/id/${id}`))],
@@ -127,6 +130,6 @@ const revoke = ({ id, name, kind }) =>
         name,
         text: "It is never trusted again. Its connections, sessions and attachments are closed immediately.",
       },
-      done: `Revoked a ${kind.toLowerCase()} of ${name}`,
+      done: `Revoked a ${noun(kind)} of ${name}`,
     }),
   }));

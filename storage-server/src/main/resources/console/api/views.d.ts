@@ -13,7 +13,7 @@ export type Access = {
   ordersOf?: string | null;
   backups?: boolean | null;
 };
-export type AccessKind = "KEY" | "TOKEN" | "CODE";
+export type AccessKind = "KEY" | "TOKEN" | "CODE" | "DISABLED";
 export type AdviceItem = {
   severity: Health;
   finding: string;

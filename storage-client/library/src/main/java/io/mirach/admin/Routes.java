@@ -126,6 +126,8 @@ public final class Routes {
     /** GET array of AccessView. */
     public static final String ACCESS = "/v1/access";
 
+    public static final String ACCESS_CONFIRM = "/v1/access/confirm";
+
     /** DELETE -> 204, also with {@code ?force=true}. */
     public static final String ACCESS_OF = "/v1/access/{kind}/{name}";
 

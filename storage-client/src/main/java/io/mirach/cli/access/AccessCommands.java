@@ -23,12 +23,16 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "access",
         description = {
-            "List and revoke credentials.",
+            "List, revoke and confirm credentials.",
             "These are the keys, API tokens, join tokens and login codes of a"
                     + " cluster with authentication."
         },
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {AccessCommands.Ls.class, AccessCommands.Revoke.class})
+        subcommands = {
+            AccessCommands.Ls.class,
+            AccessCommands.Revoke.class,
+            AccessCommands.Confirm.class
+        })
 final class AccessCommands {
     static void print(List<AccessView> all, PrintWriter out) {
         Table table = new Table("ID", "WHAT", "ROLE", "NAME", "PROJECTS", "UNTIL");
@@ -152,6 +156,70 @@ final class AccessCommands {
         protected void change(AdminClient client, PrintWriter out) {
             new AccessClient(client).revoke(word(), name, force);
             out.println(word() + " " + name + " is revoked");
+        }
+    }
+
+    @Command(
+            name = "confirm",
+            description = {
+                "Enable the credentials that 'mirach cluster recover' has disabled.",
+                "The recovery may have lost revocations. First check 'mirach access ls', and revoke again what you had revoked. Run this as root on a node."
+            },
+            footer = {"", "Example:", "  mirach access confirm"})
+    static final class Confirm extends ChangeCommand {
+        @Option(names = "--yes", description = "Do not ask for confirmation.")
+        boolean yes;
+
+        /** A saved login is disabled too. */
+        @Override
+        protected boolean isForThisNode() {
+            return api.choice().meansThisNode();
+        }
+
+        @Override
+        protected boolean plansInLines() {
+            return true;
+        }
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AccessCalls.confirm());
+        }
+
+        private static List<String> disabled(AdminClient client) {
+            return new AccessClient(client)
+                    .all().stream()
+                            .filter(each -> each.kind() == AccessView.Kind.DISABLED)
+                            .map(
+                                    each ->
+                                            "\n  "
+                                                    + each.id()
+                                                    + "  "
+                                                    + each.role().word()
+                                                    + " "
+                                                    + each.name())
+                            .toList();
+        }
+
+        private static String plan(List<String> disabled) {
+            return disabled.isEmpty()
+                    ? "do nothing: no credential is disabled"
+                    : "enable these credentials:" + String.join("", disabled);
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            return plan(disabled(client));
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            List<String> disabled = disabled(client);
+            if (!yes && !disabled.isEmpty()) {
+                confirm("This will " + plan(disabled), "confirm");
+            }
+            new AccessClient(client).confirm();
+            out.println("credentials enabled: " + disabled.size());
         }
     }
 }

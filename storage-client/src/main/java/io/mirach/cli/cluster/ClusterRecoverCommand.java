@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
                     + " other node, it tells you which node that is.",
             "Metadata changes that only the lost members had are lost, and all"
                     + " volumes are detached. Volumes and snapshots that are missing from"
-                    + " the recovered metadata come back under new names. See"
+                    + " the recovered metadata come back under new names. Tokens and keys, except those of nodes, are disabled until 'mirach access confirm'. See"
                     + " docs/recovery.md for all steps."
         },
         footer = {

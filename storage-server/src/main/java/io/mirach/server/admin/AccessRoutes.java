@@ -117,6 +117,9 @@ final class AccessRoutes {
                                                 request.pathParam("kind"),
                                                 request.pathParam("name"),
                                                 Query.of(request).isSet(Parameter.FORCE)));
+        routes.post(Routes.ACCESS_CONFIRM, Permission.AT_THE_NODE)
+                .named("confirmAccess", "Enable the keys and tokens that a recovery has disabled")
+                .does((admin, request) -> admin.grantAdmin().confirm());
         routes.get(Routes.CA, Permission.LOCATE)
                 .named("getAuthority", "Show the cluster's CA")
                 .answers(AuthorityView.class, (admin, request) -> admin.grantAdmin().authority());

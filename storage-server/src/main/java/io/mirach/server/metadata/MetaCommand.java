@@ -158,6 +158,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = TrustCommand.RemoveSso.class, name = "remove-sso"),
     @JsonSubTypes.Type(value = TrustCommand.SsoLogin.class, name = "sso-login"),
     @JsonSubTypes.Type(value = TrustCommand.Revoke.class, name = "revoke-access"),
+    @JsonSubTypes.Type(value = TrustCommand.Confirm.class, name = "confirm-access"),
     @JsonSubTypes.Type(value = TrustCommand.Rotate.class, name = "rotate-ca"),
     @JsonSubTypes.Type(value = TrustCommand.Certified.class, name = "certified"),
     @JsonSubTypes.Type(value = AuditCommand.Ordered.class, name = "ordered"),

@@ -118,7 +118,7 @@ public record MetaRebuild(
                                                         withKnownProjects(told, Map.of()))))
                 .map(
                         known ->
-                                next.with(secured(known, floor))
+                                next.with(secured(known, floor, next.level()))
                                         .audited(List.of(order), AuditLog.KEPT))
                 .orElse(next);
     }
@@ -264,29 +264,49 @@ public record MetaRebuild(
     }
 
     /**
-     * Codes may have been used or revoked, and single sign-on restricted or removed. The CA stays
-     * the survivor's, which has its key.
+     * Keys and tokens may have been revoked, codes used, and single sign-on restricted or removed.
+     * The CA stays the survivor's, which has its key.
      */
-    private Security secured(Security known, long floor) {
+    private Security secured(Security known, long floor, ClusterLevel level) {
         Trust newest =
                 trust.filter(told -> told.version() > known.trust().version())
                         .orElse(known.trust());
         Map<String, Security.Issued> certificates = new HashMap<>(known.certificates());
-        certificates.keySet().retainAll(newest.grants().keySet());
-        return new Security(
-                        new Trust(
-                                Math.max(floor, newest.version() + 1),
-                                newest.clusterId(),
-                                newest.closed(),
-                                known.authority().certificates(),
-                                withKnownProjects(newest, known.trust().grants())),
-                        known.authority(),
-                        Map.of(),
-                        certificates,
-                        known.revoked(),
-                        known.sso(),
-                        known.recoveryKey())
-                .withSso(Optional.empty())
-                .withRevokedKeysOf(known.trust());
+        Map<String, Grant> disabled = new HashMap<>(known.disabled());
+        // Of an earlier recovery. The newest trust has the last word on a name.
+        disabled.values()
+                .removeIf(
+                        old ->
+                                newest.grants().values().stream()
+                                        .anyMatch(now -> displaces(now, old)));
+        certificates
+                .keySet()
+                .removeIf(key -> !newest.grants().containsKey(key) && !disabled.containsKey(key));
+        Security next =
+                new Security(
+                                new Trust(
+                                        Math.max(floor, newest.version() + 1),
+                                        newest.clusterId(),
+                                        newest.closed(),
+                                        known.authority().certificates(),
+                                        withKnownProjects(newest, known.allGrants())),
+                                known.authority(),
+                                Map.of(),
+                                certificates,
+                                known.revoked(),
+                                known.sso(),
+                                known.recoveryKey(),
+                                disabled,
+                                known.sealing())
+                        .withSso(Optional.empty())
+                        .withRevokedKeysOf(known.trust());
+        return level.inForce() >= ClusterLevel.SAFE_DEFAULTS ? next.withOnlyNodesEnabled() : next;
+    }
+
+    private static boolean displaces(Grant now, Grant old) {
+        return now.isOf(old.role().kind(), old.name())
+                && (now.role().isMachine()
+                        || now.role() != old.role()
+                        || !now.projects().equals(old.projects()));
     }
 }

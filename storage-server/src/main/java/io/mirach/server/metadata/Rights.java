@@ -113,7 +113,7 @@ public final class Rights {
             TrustRules.requireRemovable(caller, removal.name(), trust);
         } else if (command instanceof VolumeCommand.RemoveProject removal) {
             TrustRules.requireNoSsoRule(security, removal.name());
-            TrustRules.requireNoMembers(trust, removal.name());
+            TrustRules.requireNoMembers(security, removal.name());
         } else if (command instanceof TrustCommand.SetSso set) {
             set.sso()
                     .settings()

@@ -1,10 +1,12 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.trust.AuditRecord;
+import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Trust;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.trust.Authority;
 import io.mirach.server.metadata.trust.Invitation;
+import io.mirach.server.metadata.trust.Sealing;
 import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.metadata.trust.Sso;
 import java.util.HashMap;
@@ -20,6 +22,7 @@ import org.pcollections.TreePMap;
  * revoked/DIGEST  from level 4 on
  * sso             from level 6 on
  * recovery-key  from level 6 on
+ * disabled/DIGEST  sealing  from level 7 on
  * </pre>
  *
  * An instance gathers them as they are read. Confined to one thread.
@@ -32,6 +35,8 @@ final class SecurityRecords {
     private static final String REVOKED = "revoked";
     private static final String SSO = "sso";
     private static final String RECOVERY_KEY = "recovery-key";
+    private static final String DISABLED = "disabled";
+    private static final String SEALING = "sealing";
     private static final String AUDIT = "audit";
     private static final String DELIVERED = "audit-delivered";
 
@@ -44,6 +49,8 @@ final class SecurityRecords {
     private Optional<String> recoveryKey = Optional.empty();
     private TreePMap<Long, AuditRecord> audit = TreePMap.empty();
     private long delivered;
+    private final Map<String, Grant> disabled = new HashMap<>();
+    private Optional<Sealing> sealing = Optional.empty();
 
     static void between(MetaState from, MetaState to, MetaRecords.Changes changes) {
         if (!from.security().equals(to.security())) {
@@ -51,8 +58,15 @@ final class SecurityRecords {
             Security now = to.security().orElseThrow();
             if (!before.map(Security::trust).equals(Optional.of(now.trust()))) {
                 changes.put(TRUST, now.trust());
+            }
+            if (!before.map(Security::authority).equals(Optional.of(now.authority()))) {
                 changes.put(AUTHORITY, now.authority());
             }
+            if (!before.flatMap(Security::sealing).equals(now.sealing())) {
+                changes.put(SEALING, now.sealing().orElseThrow());
+            }
+            changes.between(
+                    DISABLED, before.map(Security::disabled).orElse(Map.of()), now.disabled());
             changes.between(
                     INVITATION,
                     before.map(Security::invitations).orElse(Map.of()),
@@ -94,6 +108,8 @@ final class SecurityRecords {
             case CERTIFICATE ->
                     certificates.put(key[1], MetaRecords.read(value, Security.Issued.class));
             case REVOKED -> revoked.put(key[1], MetaRecords.read(value, String.class));
+            case DISABLED -> disabled.put(key[1], MetaRecords.read(value, Grant.class));
+            case SEALING -> sealing = Optional.of(MetaRecords.read(value, Sealing.class));
             case SSO -> sso = Optional.of(MetaRecords.read(value, Sso.class));
             case RECOVERY_KEY -> recoveryKey = Optional.of(MetaRecords.read(value, String.class));
             case AUDIT ->
@@ -119,7 +135,9 @@ final class SecurityRecords {
                                 certificates,
                                 revoked,
                                 sso,
-                                recoveryKey));
+                                recoveryKey,
+                                disabled,
+                                sealing));
     }
 
     AuditLog audit() {

@@ -306,6 +306,19 @@ public sealed interface TrustCommand extends MetaCommand {
         }
     }
 
+    /** Enables the keys and tokens that a recovery has disabled. */
+    record Confirm() implements TrustCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.SAFE_DEFAULTS;
+        }
+
+        @Override
+        public Security change(Security before) {
+            return before.withAllEnabled();
+        }
+    }
+
     record Rotate(Authority authority) implements TrustCommand {
         @Override
         public int level() {

@@ -56,6 +56,7 @@ class RecoveredFieldsTest {
         comparisons and a move of the meta group start over: Proofs.all Proofs.generation ReplicaSet.move
         codes may have been used: Security.invitations
         groups may have lost their roles: Security.sso
+        revocations may be lost: Trust.grants Security.disabled
         moves are taken back: SlotMoves.poolChanges Retirement.groups Retirement.pools
         a preempt may be lost: VolumeAccess.reservations
         new chains begin: Chain.phase Chain.split Schedule.chains Index.chains Index.schedules
@@ -95,6 +96,9 @@ class RecoveredFieldsTest {
         given.put("SsoSettings.issuer", "https://id.test");
         given.put("SsoRule.role", Role.PROJECT_USER);
         given.put("Trust.grants", grants());
+        given.put(
+                "Security.disabled",
+                Map.of("disabled", new Grant(Role.VIEWER, "vera", List.of(), List.of(), NUMBER)));
         // A volume in the trash has neither a schedule nor a follower.
         if (trashed) {
             given.put("MetaState.backups", Backups.NONE);
@@ -183,6 +187,8 @@ class RecoveredFieldsTest {
                 new RecoveryCommand.AdoptVolume(VOLUME, Map.of(GROUP, -1L), List.of(held));
 
         requireKept(before, MetaTransition.apply(rebuilt, adoption), BY_META_RECOVERY);
+        assertThat(rebuilt.security().orElseThrow().allGrants())
+                .isEqualTo(before.security().orElseThrow().allGrants());
     }
 
     @ParameterizedTest

@@ -121,6 +121,7 @@ class DryRunIT {
             POST /v1/tokens {"role": "viewer", "name": "brief"}
             POST /v1/clients {"name": "qemu", "publicKey": PEM}
             DELETE /v1/access/user/brief
+            POST /v1/access/confirm
             DELETE /v1/restores/999
             DELETE /v1/standbys/999
             DELETE /v1/backup-stores/none

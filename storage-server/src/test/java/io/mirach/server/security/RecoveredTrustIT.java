@@ -13,12 +13,15 @@ import io.mirach.admin.ClusterRecoverRequest;
 import io.mirach.admin.ClusterRecoveryView;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.AccessView;
 import io.mirach.client.MirachClient;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Volume;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Caller;
@@ -39,6 +42,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +55,8 @@ class RecoveredTrustIT {
         try (ClosedCluster cluster = new ClosedCluster(folder, 3, Optional.empty())) {
             InProcessCluster nodes = cluster.nodes;
             AdminClient root = AdminClient.ofSocket(cluster.socket(0));
+            Credentials gateway = cluster.gateway("hv");
+            Credentials stolen = cluster.user(Role.ADMIN, "mallory");
             Credentials operator = cluster.user(Role.OPERATOR, "olga");
             await().atMost(SOON)
                     .until(
@@ -85,6 +91,7 @@ class RecoveredTrustIT {
             MirachClient client = cluster.client("before", operator);
             ClusterImage topology = client.image().topology();
             write(done(client.attach("db", Attachment.Mode.READ_WRITE)), 0, 7);
+            cluster.access().revoke("user", "mallory", false);
             cluster.closeClients();
             nodes.stop(1);
             nodes.stop(2);
@@ -111,6 +118,7 @@ class RecoveredTrustIT {
             nodes.start(2);
             nodes.restartForAnotherMap(1);
             nodes.restartForAnotherMap(2);
+            confirmAllButMallory(cluster, List.of(operator, gateway), stolen);
             nodes.awaitHealthy();
             assertThat(nodes.admin(2).placementGroups().get(0).raftGroupId())
                     .isEqualTo(recovered)
@@ -133,6 +141,30 @@ class RecoveredTrustIT {
             requireShutOutWithRevokedKey(cluster, topology);
             assertThat(nodes.failures).isEmpty();
         }
+    }
+
+    private static void confirmAllButMallory(
+            ClosedCluster cluster, List<Credentials> good, Credentials stolen) {
+        Function<Credentials, ErrorCode> call =
+                who -> codeOf(() -> cluster.as(who).at(cluster.admin().endpoints().get(0)).node());
+        AccessClient root = cluster.atSocket(0);
+        assertThat(root.all())
+                .filteredOn(each -> each.kind() == AccessView.Kind.DISABLED)
+                .extracting(AccessView::name)
+                .containsExactlyInAnyOrder("alice", "hv", "mallory", "olga");
+        assertThat(call.apply(stolen)).isEqualTo(ErrorCode.UNAUTHENTICATED);
+        assertThat(good).map(call).containsOnly(ErrorCode.UNAUTHENTICATED);
+
+        root.revoke("user", "mallory", false);
+        root.confirm();
+
+        await().atMost(SOON)
+                .until(
+                        () ->
+                                codeOf(() -> cluster.admin().node()) == ErrorCode.OK
+                                        && call.apply(good.get(0)) == ErrorCode.OK);
+        assertThat(call.apply(good.get(1))).isNotEqualTo(ErrorCode.UNAUTHENTICATED);
+        assertThat(call.apply(stolen)).isEqualTo(ErrorCode.UNAUTHENTICATED);
     }
 
     /** As a former member that was replaced: no node answers its question. */
@@ -174,7 +206,7 @@ class RecoveredTrustIT {
                         topology,
                         trust,
                         AuditEvent.of(Caller.local("root", "node-1"), "recover", "", "OK", nowMs),
-                        Optional.empty());
+                        Optional.of(ClusterLevel.NEWEST));
         Json.mapper().writeValue(dataDir.resolve("meta-recovery.json").toFile(), order);
         ReplicaFiles.open(dataDir.resolve("raft"))
                 .retire(topology.metaGroupId(), order.metaGroupId(), Instant.now());

@@ -183,6 +183,7 @@ class RekeyIT {
         await().atMost(SOON).ignoreExceptions().until(() -> root(0).clusterRecovery() != null);
         root(0).recoverCluster(new ClusterRecoverRequest(true));
         nodes.restartForAnotherMap(0);
+        await().atMost(SOON).ignoreExceptions().untilAsserted(() -> cluster.atSocket(0).confirm());
         awaitKeysOf(0);
         assertThat(root(0).volume("db").name()).isEqualTo("db");
         assertThat(cluster.atSocket(0).all()).extracting(AccessView::name).contains("olga");

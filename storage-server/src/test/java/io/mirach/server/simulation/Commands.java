@@ -34,7 +34,7 @@ final class Commands {
                     attach admission-installed release revoke raising raised rename-volume clone-on-twin
                     trash-volume-deferred delete-snapshot-deferred create-once all-of adopt-volume
                     stock-taken recovery-checked secure checked-order refused add-token renew-token
-                    revoke-access set-sso remove-sso sso-login set-recovery-key
+                    revoke-access confirm-access set-sso remove-sso sso-login set-recovery-key
                     set-project-limits enrol-gateway add-gateway remove-gateway
                     evict-gateway order-host withdraw-host record-events unless-recovered
                     order-host-with-secrets take-over reserve migrate-host arrive

@@ -27,6 +27,7 @@ import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.SealTerms;
 import io.mirach.server.cluster.map.NodeAddresses;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.simulation.world.FakeGroup;
 import io.mirach.server.simulation.world.SimulatedProcess;
@@ -275,6 +276,14 @@ final class Operator {
                                             "recover the meta group on " + node.name(),
                                             node::recoverMetaGroup));
             return;
+        }
+        if (cluster.model
+                .state()
+                .security()
+                .filter(known -> !known.disabled().isEmpty())
+                .isPresent()) {
+            cluster.attempt(
+                    "confirm the credentials", () -> cluster.log(new TrustCommand.Confirm()));
         }
         cluster.map().placementGroups().values().forEach(this::recover);
         cluster.map().volumes().values().forEach(this::freeForDriver);

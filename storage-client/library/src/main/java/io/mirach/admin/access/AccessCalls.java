@@ -2,6 +2,7 @@ package io.mirach.admin.access;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.Routes;
+import java.util.Optional;
 
 /** Builds the calls that change who has access. Nothing is sent. */
 public final class AccessCalls {
@@ -41,6 +42,10 @@ public final class AccessCalls {
 
     public static AdminCall revoke(String kind, String name, boolean force) {
         return AdminCall.delete(Routes.revocation(kind, name, force));
+    }
+
+    public static AdminCall confirm() {
+        return new AdminCall("POST", Routes.ACCESS_CONFIRM, Optional.empty(), true);
     }
 
     public static AdminCall rotate(RotateRequest request) {

@@ -106,6 +106,11 @@ public final class AccessClient {
         calls.call(AccessCalls.revoke(kind, name, force));
     }
 
+    /** Enables what a recovery has disabled. Takes the admin socket. */
+    public void confirm() {
+        calls.call(AccessCalls.confirm());
+    }
+
     /** Revokes the token that this client calls with. */
     public void logOut() {
         calls.call(AdminCall.delete(Routes.OWN_TOKEN));

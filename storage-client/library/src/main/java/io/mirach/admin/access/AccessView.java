@@ -28,7 +28,9 @@ public record AccessView(
     public enum Kind {
         KEY,
         TOKEN,
-        CODE
+        CODE,
+        /** A key or token that awaits confirmation after a recovery. */
+        DISABLED
     }
 
     public AccessView {

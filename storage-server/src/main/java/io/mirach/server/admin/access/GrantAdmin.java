@@ -291,7 +291,7 @@ public final class GrantAdmin {
         Security security = leader.security();
         long nowMs = clock.millis();
         Stream<AccessView> granted =
-                security.trust().grants().entrySet().stream()
+                security.allGrants().entrySet().stream()
                         .filter(each -> !each.getValue().hasExpired(nowMs))
                         .map(each -> view(security, each.getKey(), each.getValue()));
         Stream<AccessView> invited =
@@ -318,6 +318,9 @@ public final class GrantAdmin {
     }
 
     private static AccessView view(Security security, String digest, Grant grant) {
+        if (security.disabled().containsKey(digest)) {
+            return view(digest, AccessView.Kind.DISABLED, grant, grant.expiresAtMs(), false);
+        }
         if (grant.role().isUser()) {
             return view(digest, AccessView.Kind.TOKEN, grant, grant.expiresAtMs(), false);
         }
@@ -374,6 +377,11 @@ public final class GrantAdmin {
             }
         }
         leader.changeTrust(new TrustCommand.Revoke(kind, name));
+    }
+
+    public void confirm() {
+        leader.security();
+        leader.changeTrust(new TrustCommand.Confirm());
     }
 
     public void logOut() {

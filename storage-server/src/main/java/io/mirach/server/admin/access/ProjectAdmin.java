@@ -53,7 +53,7 @@ public final class ProjectAdmin {
         leader.readyImage();
         leader.state()
                 .security()
-                .ifPresent(security -> TrustRules.requireNoMembers(security.trust(), name));
+                .ifPresent(security -> TrustRules.requireNoMembers(security, name));
         leader.change(new VolumeCommand.RemoveProject(name));
     }
 }

@@ -3,6 +3,7 @@ package io.mirach.server.admin.health;
 import io.mirach.admin.ClusterRecoveryView;
 import io.mirach.admin.StatusView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
@@ -84,7 +85,17 @@ public final class RecoveredCluster {
                             + DISCARD,
                     findings);
         }
-        if (recovery.awaitsCheck() && state.security().isPresent()) {
+        int disabled = state.security().map(known -> known.disabled().size()).orElse(0);
+        if (disabled > 0) {
+            reasons.add(
+                    StatusView.Health.WARN,
+                    ClusterRecoveryView.REVOCATIONS_IN_DOUBT,
+                    "the recovery may have lost revocations, so users, drivers, gateways and NBD clients are disabled: "
+                            + disabled,
+                    "as root on a node, check 'mirach access ls' and revoke again; then: mirach access confirm");
+        } else if (recovery.awaitsCheck()
+                && state.security().isPresent()
+                && state.level().inForce() < ClusterLevel.SAFE_DEFAULTS) {
             reasons.add(
                     StatusView.Health.WARN,
                     ClusterRecoveryView.REVOCATIONS_IN_DOUBT,

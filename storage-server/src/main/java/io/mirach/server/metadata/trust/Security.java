@@ -29,6 +29,9 @@ import java.util.stream.Stream;
  * @param revoked whose each key was that has left the trust, by its digest; from level 4 on
  * @param sso from level 6 on
  * @param recoveryKey the public half of the key that opens the disks, in PEM; from level 6 on
+ * @param disabled what a recovery has taken out of the trust until root confirms it; from level 7
+ *     on
+ * @param sealing from level 7 on
  */
 public record Security(
         Trust trust,
@@ -38,7 +41,10 @@ public record Security(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
                 Map<String, String> revoked,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Sso> sso,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> recoveryKey) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> recoveryKey,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+                Map<String, Grant> disabled,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Sealing> sealing) {
     /** The name that {@link #revoke} has for one key, token or code. */
     public static final String BY_ID = "id";
 
@@ -61,6 +67,7 @@ public record Security(
         invitations = ClusterImage.shared(invitations);
         certificates = ClusterImage.shared(certificates);
         revoked = ClusterImage.shared(revoked);
+        disabled = ClusterImage.shared(disabled);
     }
 
     /** The first, which trusts these nodes. */
@@ -73,6 +80,8 @@ public record Security(
                 Map.of(),
                 Map.of(),
                 Optional.empty(),
+                Optional.empty(),
+                Map.of(),
                 Optional.empty());
     }
 
@@ -81,10 +90,15 @@ public record Security(
                 next,
                 authority,
                 invitations,
-                kept(certificates, (digest, issued) -> next.grants().containsKey(digest)),
+                kept(
+                        certificates,
+                        (digest, issued) ->
+                                next.grants().containsKey(digest) || disabled.containsKey(digest)),
                 revoked,
                 sso,
-                recoveryKey);
+                recoveryKey,
+                disabled,
+                sealing);
     }
 
     private Security keeping(BiPredicate<String, Invitation> chosen) {
@@ -95,7 +109,9 @@ public record Security(
                 certificates,
                 revoked,
                 sso,
-                recoveryKey);
+                recoveryKey,
+                disabled,
+                sealing);
     }
 
     private Security with(String secretDigest, Invitation invitation) {
@@ -106,7 +122,9 @@ public record Security(
                 certificates,
                 revoked,
                 sso,
-                recoveryKey);
+                recoveryKey,
+                disabled,
+                sealing);
     }
 
     private static <V> Map<String, V> kept(Map<String, V> all, BiPredicate<String, V> chosen) {
@@ -123,6 +141,72 @@ public record Security(
                 .keeping((digest, code) -> code.expiresAtMs() > nowMs);
     }
 
+    /** Those that are trusted, and those that are disabled. Both keep their names and projects. */
+    public Map<String, Grant> allGrants() {
+        return ClusterImage.shared(trust.grants()).plusAll(disabled);
+    }
+
+    /** Only nodes stay trusted, since the recovery needs them. */
+    public Security withOnlyNodesEnabled() {
+        return enabling((digest, grant) -> grant.role() == Role.NODE);
+    }
+
+    public Security withAllEnabled() {
+        return disabled.isEmpty() ? this : enabling((digest, grant) -> true);
+    }
+
+    private Security enabling(BiPredicate<String, Grant> chosen) {
+        Trust next =
+                new Trust(
+                        trust.version() + 1,
+                        trust.clusterId(),
+                        trust.closed(),
+                        trust.authority(),
+                        kept(allGrants(), chosen));
+        return new Security(
+                next,
+                authority,
+                invitations,
+                certificates,
+                revoked,
+                sso,
+                recoveryKey,
+                kept(allGrants(), chosen.negate()),
+                sealing);
+    }
+
+    /** Keys among them are revoked for good, unless they are trusted by now. */
+    private Security withoutDisabled(BiPredicate<String, Grant> chosen) {
+        Map<String, Grant> gone = kept(disabled, chosen);
+        return gone.isEmpty()
+                ? this
+                : new Security(
+                                trust,
+                                authority,
+                                invitations,
+                                certificates,
+                                revoked,
+                                sso,
+                                recoveryKey,
+                                kept(disabled, chosen.negate()),
+                                sealing)
+                        .withRevokedKeysOf(gone);
+    }
+
+    /** The same secrets, sealed or opened. The trust stays as it is. */
+    public Security with(Optional<Sealing> nextSealing, Authority sameCa, Optional<Sso> sameSso) {
+        return new Security(
+                trust,
+                sameCa,
+                invitations,
+                certificates,
+                revoked,
+                sameSso,
+                recoveryKey,
+                disabled,
+                nextSealing);
+    }
+
     public Security withClosed(boolean closed) {
         return with(trust.withClosed(closed));
     }
@@ -137,12 +221,22 @@ public record Security(
                         certificates,
                         revoked,
                         sso,
-                        recoveryKey);
+                        recoveryKey,
+                        disabled,
+                        sealing);
     }
 
     public Security withRecoveryKey(String pem) {
         return new Security(
-                trust, authority, invitations, certificates, revoked, sso, Optional.of(pem));
+                trust,
+                authority,
+                invitations,
+                certificates,
+                revoked,
+                sso,
+                Optional.of(pem),
+                disabled,
+                sealing);
     }
 
     public Security certified(String digest, Issued issued) {
@@ -155,20 +249,34 @@ public record Security(
                         ClusterImage.shared(certificates).plus(digest, issued),
                         revoked,
                         sso,
-                        recoveryKey);
+                        recoveryKey,
+                        disabled,
+                        sealing);
     }
 
     /** Remembers the keys that an earlier trust had and this one lacks. */
     public Security withRevokedKeysOf(Trust earlier) {
+        return withRevokedKeysOf(earlier.grants());
+    }
+
+    private Security withRevokedKeysOf(Map<String, Grant> earlier) {
         Map<String, String> all = new HashMap<>(revoked);
-        earlier.grants()
-                .forEach(
-                        (digest, grant) -> {
-                            if (grant.role().isMachine() && !trust.grants().containsKey(digest)) {
-                                all.put(digest, grant.role().kind() + " " + grant.name());
-                            }
-                        });
-        return new Security(trust, authority, invitations, certificates, all, sso, recoveryKey);
+        earlier.forEach(
+                (digest, grant) -> {
+                    if (grant.role().isMachine() && !trust.grants().containsKey(digest)) {
+                        all.put(digest, grant.role().kind() + " " + grant.name());
+                    }
+                });
+        return new Security(
+                trust,
+                authority,
+                invitations,
+                certificates,
+                all,
+                sso,
+                recoveryKey,
+                disabled,
+                sealing);
     }
 
     /** Without the codes that are not used yet. */
@@ -187,7 +295,9 @@ public record Security(
                 certificates,
                 revoked,
                 sso,
-                recoveryKey);
+                recoveryKey,
+                disabled,
+                sealing);
     }
 
     public Security invite(String secretDigest, Invitation invitation) {
@@ -262,10 +372,10 @@ public record Security(
 
     /** Trusts a key or token. */
     public Security grant(String digest, Grant grant, boolean replace, long nowMs) {
-        Grant known = trust.grants().get(digest);
-        if (grant.equals(known)) {
+        if (grant.equals(trust.grants().get(digest))) {
             return this;
         }
+        Grant known = allGrants().get(digest);
         if (known != null
                 && !(grant.role().isMachine() && known.isOf(grant.role().kind(), grant.name()))) {
             throw new MirachException(ErrorCode.CONFLICT, "this key is another machine's")
@@ -273,15 +383,12 @@ public record Security(
         }
         Security now = withoutExpired(nowMs);
         now.requireFree(grant, replace, digest);
-        Trust next =
-                now.trust
-                        .without(
-                                (other, its) ->
-                                        grant.role().isMachine()
-                                                && its.isOf(grant.role().kind(), grant.name()))
-                        .with(digest, grant);
+        BiPredicate<String, Grant> replaced =
+                (other, its) ->
+                        grant.role().isMachine() && its.isOf(grant.role().kind(), grant.name());
+        Trust next = now.trust.without(replaced).with(digest, grant);
         requireWithin(next, MAX_TRUST_BYTES);
-        return now.with(next);
+        return now.with(next).withoutDisabled(replaced);
     }
 
     /**
@@ -338,7 +445,9 @@ public record Security(
                 certificates,
                 revoked,
                 next,
-                recoveryKey);
+                recoveryKey,
+                disabled,
+                sealing);
     }
 
     /**
@@ -422,9 +531,11 @@ public record Security(
         String kind = grant.role().kind();
         if (grant.role().isMachine()) {
             if (!replace
-                    && trust.keyOf(grant.role(), grant.name())
-                            .filter(key -> !key.equals(ownDigest))
-                            .isPresent()) {
+                    && allGrants().entrySet().stream()
+                            .anyMatch(
+                                    other ->
+                                            other.getValue().isOf(kind, grant.name())
+                                                    && !other.getKey().equals(ownDigest))) {
                 throw new MirachException(
                                 ErrorCode.CONFLICT,
                                 kind + " '" + grant.name() + "' has a key already")
@@ -433,7 +544,7 @@ public record Security(
             return;
         }
         Stream.concat(
-                        trust.grants().values().stream(),
+                        allGrants().values().stream(),
                         invitations.values().stream()
                                 .filter(code -> code.usedBy().isEmpty())
                                 .map(Invitation::grant))
@@ -471,7 +582,8 @@ public record Security(
                         kind.equals(BY_ID)
                                 ? Trust.idOf(digest).equals(name)
                                 : grant.isOf(kind, name);
-        return with(trust.without(meant))
+        return withoutDisabled(meant)
+                .with(trust.without(meant))
                 .keeping((digest, code) -> !meant.test(digest, code.grant()));
     }
 }

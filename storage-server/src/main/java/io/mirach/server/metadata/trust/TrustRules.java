@@ -128,9 +128,9 @@ public final class TrustRules {
     }
 
     /** Fails with CONFLICT if a key or token would get the next project of that name. */
-    public static void requireNoMembers(Trust trust, String project) {
+    public static void requireNoMembers(Security security, String project) {
         Optional<Grant> member =
-                trust.grants().entrySet().stream()
+                security.allGrants().entrySet().stream()
                         .filter(each -> each.getValue().namedProjects().anyMatch(project::equals))
                         .min(Map.Entry.comparingByKey())
                         .map(Map.Entry::getValue);

@@ -2,6 +2,7 @@ package io.mirach.ops.chaos.fault;
 
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ClusterRecoverRequest;
+import io.mirach.admin.access.AccessClient;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import java.util.List;
@@ -44,6 +45,14 @@ final class RecoverCluster extends Recovery {
         cluster.await(
                 survivor.name() + " to recover the meta group",
                 () -> root.recoverCluster(new ClusterRecoverRequest(true)).recovered());
+        if (cluster.isClosed()) {
+            cluster.await(
+                    "the credentials to be enabled",
+                    () -> {
+                        new AccessClient(root).confirm();
+                        return true;
+                    });
+        }
     }
 
     @Override
