@@ -203,6 +203,12 @@ export type Disk = {
   usable?: UsableSpace | null;
 };
 export type DiskState = "SERVING" | "OPENING" | "FAILED" | "MISSING" | "STOPPED" | "UNUSED" | "UNKNOWN";
+export type Doubt = {
+  cause: DoubtCause;
+  markedIn: number;
+  writer?: string | null;
+};
+export type DoubtCause = "ONE_REPLICA" | "CLUSTER_RECOVERED" | "PG_RECOVERED" | "HALF_RESTORED" | "PG_EMPTIED";
 export type EndedExport = {
   volume: string;
   reason: string;
@@ -816,6 +822,7 @@ export type Volume = {
   createdAtMs: number;
   strictReads: boolean;
   dataKey?: VolumeKey;
+  doubt?: Doubt;
   placementGroups: number[];
   attachments: Attachment[];
   exports: NbdExport[];

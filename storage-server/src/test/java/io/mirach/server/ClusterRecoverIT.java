@@ -15,6 +15,8 @@ import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
 import io.mirach.cli.cluster.ClusterCommandProvider;
+import io.mirach.cli.transfer.TransferCommands;
+import io.mirach.cli.volume.VolumeCommandProvider;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.VolumeIo;
@@ -164,6 +166,14 @@ class ClusterRecoverIT {
             assertThatThrownBy(() -> write(fenced, MIB, 9))
                     .hasRootCauseInstanceOf(MirachException.class);
         }
+        assertThatThrownBy(() -> write(db, MIB, 9)).hasMessageContaining("is not accepted");
+        assertThat(mirach("volume ls")).contains("IN_DOUBT");
+        assertThat(mirach("volume show db")).contains("mirach volume accept db");
+        assertThat(mirach("volume export db " + folder.resolve("db.raw"))).contains("--in-doubt");
+        assertThat(folder.resolve("db.raw")).doesNotExist();
+        assertThat(mirach("volume accept --all")).contains("one disk alone", "1 more");
+        assertThat(mirach("volume accept --all --force"))
+                .contains("volume db is accepted", volume + " is accepted");
         write(db, 2 * MIB, 4);
         admin.createSnapshot("db", new CreateSnapshotRequest("after"));
         write(db, 2 * MIB, 5);
@@ -338,7 +348,10 @@ class ClusterRecoverIT {
                                 false,
                                 CliClock.system(),
                                 InputStream.nullInputStream()),
-                        List.of(new ClusterCommandProvider()))
+                        List.of(
+                                new ClusterCommandProvider(),
+                                new VolumeCommandProvider(),
+                                new TransferCommands()))
                 .setOut(new PrintWriter(text))
                 .setErr(new PrintWriter(text))
                 .execute(line.split(" "));

@@ -11,6 +11,8 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.doubt.AcceptRequest;
+import io.mirach.admin.doubt.DoubtCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.CreatePoolRequest;
 import io.mirach.admin.pool.PoolClient;
@@ -282,6 +284,9 @@ class EmptyRecoveryIT {
             read.release();
         }
         assertThat(zeroes).isBetween(1, EXTENTS - 1);
+        assertThatThrownBy(() -> volume.discard(0, 4096).get(60, TimeUnit.SECONDS))
+                .hasMessageContaining("reads zeroes");
+        admin.calls().call(DoubtCalls.accept("vm1", new AcceptRequest(true)));
         volume.write(0, Unpooled.wrappedBuffer(new byte[4096])).get(60, TimeUnit.SECONDS);
         volume.detach().get(60, TimeUnit.SECONDS);
         admin.createVolume(volume("vm2"));

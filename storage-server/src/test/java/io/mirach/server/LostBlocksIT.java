@@ -10,6 +10,8 @@ import io.mirach.admin.InitRequest;
 import io.mirach.admin.PgView;
 import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.ScrubRequest;
+import io.mirach.admin.doubt.AcceptRequest;
+import io.mirach.admin.doubt.DoubtCalls;
 import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
@@ -65,6 +67,7 @@ class LostBlocksIT {
             cluster.admin().scrub(new ScrubRequest(List.of(1)));
             SOON.until(() -> !group(cluster).scrub().ordered());
 
+            cluster.admin().calls().call(DoubtCalls.accept("victim", new AcceptRequest(false)));
             cluster.stop(survivor);
             AttachedVolume volume = SOON.until(() -> attach(cluster, "gw2"), Objects::nonNull);
             assertThat(read(volume, LOST_MIB)).containsOnly(2);

@@ -15,12 +15,16 @@ import io.mirach.admin.RecoveryView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.VerificationOrder;
 import io.mirach.admin.VerificationView;
+import io.mirach.admin.doubt.AcceptRequest;
+import io.mirach.admin.doubt.DoubtCalls;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.OpenSnapshot;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
+import io.mirach.model.Doubt;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
+import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
@@ -106,6 +110,23 @@ class RecoverIT {
                 .isInstanceOfSatisfying(
                         MirachException.class,
                         e -> assertThat(e.code()).as("%s", e).isEqualTo(ErrorCode.FENCED));
+    }
+
+    private void accept(String name, boolean force) {
+        cluster.admin(survivor).calls().call(DoubtCalls.accept(name, new AcceptRequest(force)));
+    }
+
+    private void requireInDoubt() {
+        assertThatThrownBy(() -> writeAll(9))
+                .cause()
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> {
+                            assertThat(e.code()).isEqualTo(ErrorCode.READ_ONLY);
+                            assertThat(e.remedy()).contains("mirach volume accept vm1");
+                        });
+        assertThat(cluster.admin(survivor).status().reasons())
+                .anyMatch(reason -> reason.code().equals("VOLUME_IN_DOUBT"));
     }
 
     private void writeAll(int value) throws Exception {
@@ -267,6 +288,21 @@ class RecoverIT {
                 .anyMatch(reason -> reason.code().equals("PG_RECOVERED"));
         attachAnew();
         requireContents(1);
+        requireInDoubt();
+        assertThatThrownBy(() -> accept("vm1", false)).hasMessageContaining("one disk alone");
+        // A new volume has lost nothing, but would have one copy too.
+        cluster.admin(survivor)
+                .createVolume(
+                        new CreateVolumeRequest(
+                                "new", (long) EXTENTS * EXTENT_BYTES, EXTENT_BYTES));
+        await().atMost(SOON)
+                .until(
+                        () ->
+                                cluster.admin(survivor).volume("new").state()
+                                        == Volume.State.AVAILABLE);
+        assertThat(Doubt.of(cluster.admin(survivor).volume("new").options()).map(Doubt::cause))
+                .contains(Doubt.Cause.ONE_REPLICA);
+        accept("vm1", true);
         writeAll(2);
         requireContents(2);
         requireSnapshot("one", 1);
@@ -278,6 +314,9 @@ class RecoverIT {
         }
         awaitHealthy();
         recovered.forEach(this::requireEqual);
+        accept("new", false);
+        assertThat(cluster.admin(survivor).status().reasons())
+                .noneMatch(reason -> reason.code().equals("VOLUME_IN_DOUBT"));
         writeAll(3);
         cluster.stop(survivor);
         requireContents(3);
@@ -305,6 +344,7 @@ class RecoverIT {
         requireSnapshot("one", 1);
         requireSnapshot("two", 1, 2);
         requireSnapshot("three", 1, 2);
+        accept("vm1", true);
         writeAll(3);
         take("four");
         requireSnapshot("two", 1, 2);

@@ -5,6 +5,7 @@ import io.mirach.client.routing.LeaderRouter;
 import io.mirach.client.routing.RoutedRequest;
 import io.mirach.client.routing.RoutingConfig;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Doubt;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
@@ -259,12 +260,24 @@ final class VolumeCalls {
                         result.completeExceptionally(e);
                     }
                 }
+                case READ_ONLY -> result.completeExceptionally(withDoubt(e));
                 case FENCED -> {
                     fenced(e);
                     result.completeExceptionally(e);
                 }
                 default -> result.completeExceptionally(e);
             }
+        }
+
+        /** Placement groups do not know why they admit no writer. */
+        private MirachException withDoubt(MirachException refusal) {
+            String name = life.name();
+            return Doubt.of(life.volume())
+                    .map(
+                            doubt ->
+                                    new MirachException(ErrorCode.READ_ONLY, doubt.detail(name))
+                                            .withRemedy(doubt.remedy(name)))
+                    .orElse(refusal);
         }
 
         private void againWithNewMap(ClusterImage used) {

@@ -40,7 +40,8 @@ public final class OptionsReader extends JsonDeserializer<Object>
     /** A record's reader that expects the options in one field, and the fields that JSON has. */
     private record Shape(JsonDeserializer<Object> nested, Set<Object> fields, boolean hasValues) {}
 
-    private record Keyed(VolumeOptions.Change options, Optional<VolumeKey> dataKey) {}
+    private record Keyed(
+            VolumeOptions.Change options, Optional<VolumeKey> dataKey, Optional<Doubt> doubt) {}
 
     @Override
     public JsonDeserializer<?> createContextual(DeserializationContext context, BeanProperty unused)
@@ -50,7 +51,7 @@ public final class OptionsReader extends JsonDeserializer<Object>
             Set<Object> fields = new LinkedHashSet<>(nested.getKnownPropertyNames());
             fields.remove(COMPONENT);
             VolumeOption.ALL.forEach(option -> fields.add(option.name()));
-            // A change of options cannot name a data key.
+            // A change of options cannot name a data key or a doubt.
             boolean hasValues =
                     Stream.of(nested.handledType().getRecordComponents())
                             .anyMatch(each -> each.getType() == VolumeOptions.class);
@@ -91,6 +92,7 @@ public final class OptionsReader extends JsonDeserializer<Object>
         regrouped.writeStartObject();
         VolumeOptions.Change options = VolumeOptions.Change.NONE;
         Optional<VolumeKey> dataKey = Optional.empty();
+        Optional<Doubt> doubt = Optional.empty();
         for (; token == JsonToken.FIELD_NAME; token = in.nextToken()) {
             String name = in.currentName();
             Optional<VolumeOption<?>> option = optionNamed(name);
@@ -99,6 +101,8 @@ public final class OptionsReader extends JsonDeserializer<Object>
                 options = withValue(options, option.get(), in, context);
             } else if (name.equals(VolumeKey.FIELD) && shape.hasValues) {
                 dataKey = Optional.of(context.readValue(in, VolumeKey.class));
+            } else if (name.equals(Doubt.FIELD) && shape.hasValues) {
+                doubt = Optional.of(context.readValue(in, Doubt.class));
             } else if (shape.fields.contains(name)) {
                 regrouped.writeFieldName(name);
                 regrouped.copyCurrentStructure(in);
@@ -107,7 +111,10 @@ public final class OptionsReader extends JsonDeserializer<Object>
             }
         }
         regrouped.writeFieldName(COMPONENT);
-        regrouped.writeEmbeddedObject(dataKey.isPresent() ? new Keyed(options, dataKey) : options);
+        regrouped.writeEmbeddedObject(
+                dataKey.isPresent() || doubt.isPresent()
+                        ? new Keyed(options, dataKey, doubt)
+                        : options);
         regrouped.writeEndObject();
         return shape.nested.deserialize(regrouped.asParserOnFirstToken(), context);
     }
@@ -182,7 +189,10 @@ public final class OptionsReader extends JsonDeserializer<Object>
             Keyed keyed =
                     in.getEmbeddedObject() instanceof Keyed gathered
                             ? gathered
-                            : new Keyed(new OfChange().deserialize(in, context), Optional.empty());
+                            : new Keyed(
+                                    new OfChange().deserialize(in, context),
+                                    Optional.empty(),
+                                    Optional.empty());
             VolumeOptions.Change found = keyed.options;
             for (VolumeOption<?> option : VolumeOption.ALL) {
                 if (option.alwaysWritten() && found.find(option).isEmpty()) {
@@ -190,7 +200,10 @@ public final class OptionsReader extends JsonDeserializer<Object>
                             VolumeOptions.class, "the field '%s' is missing", option.name());
                 }
             }
-            return VolumeOptions.DEFAULT.with(found).withDataKey(keyed.dataKey);
+            return VolumeOptions.DEFAULT
+                    .with(found)
+                    .withDataKey(keyed.dataKey)
+                    .withDoubt(keyed.doubt);
         }
     }
 }

@@ -5,26 +5,31 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
 /**
  * The value of each {@link VolumeOption}. Requests, views, commands and backups carry it whole. In
- * JSON each option is a field of the enclosing record. So is the {@link VolumeKey} of an encrypted
- * volume. Immutable.
+ * JSON each option is a field of the enclosing record. So are the {@link VolumeKey} of an encrypted
+ * volume, and a {@link Doubt}. Immutable.
  */
 @JsonDeserialize(using = OptionsReader.OfValues.class)
 public final class VolumeOptions {
-    public static final VolumeOptions DEFAULT = new VolumeOptions(Change.NONE, Optional.empty());
+    public static final VolumeOptions DEFAULT =
+            new VolumeOptions(Change.NONE, Optional.empty(), Optional.empty());
 
     // Holds no default value.
     private final Change set;
 
     private final Optional<VolumeKey> dataKey;
 
-    private VolumeOptions(Change set, Optional<VolumeKey> dataKey) {
+    private final Optional<Doubt> doubt;
+
+    private VolumeOptions(Change set, Optional<VolumeKey> dataKey, Optional<Doubt> doubt) {
         this.set = set;
         this.dataKey = dataKey;
+        this.doubt = doubt;
     }
 
     Optional<VolumeKey> dataKey() {
@@ -32,7 +37,15 @@ public final class VolumeOptions {
     }
 
     VolumeOptions withDataKey(Optional<VolumeKey> key) {
-        return key.equals(dataKey) ? this : new VolumeOptions(set, key);
+        return key.equals(dataKey) ? this : new VolumeOptions(set, key, doubt);
+    }
+
+    Optional<Doubt> doubt() {
+        return doubt;
+    }
+
+    VolumeOptions withDoubt(Optional<Doubt> next) {
+        return next.equals(doubt) ? this : new VolumeOptions(set, dataKey, next);
     }
 
     public <T> T get(VolumeOption<T> option) {
@@ -48,16 +61,19 @@ public final class VolumeOptions {
         next.putAll(change.values);
         VolumeOption.ALL.forEach(option -> next.remove(option.name(), option.byDefault()));
         return next.isEmpty()
-                ? DEFAULT.withDataKey(dataKey)
-                : new VolumeOptions(new Change(next), dataKey);
+                ? DEFAULT.withDataKey(dataKey).withDoubt(doubt)
+                : new VolumeOptions(new Change(next), dataKey, doubt);
     }
 
     /** The level that a cluster needs to store these. */
     public int level() {
+        if (doubt.isPresent()) {
+            return Math.max(ClusterLevel.SAFE_DEFAULTS, set.level());
+        }
         return dataKey.isPresent() ? Math.max(ClusterLevel.DATA_KEYS, set.level()) : set.level();
     }
 
-    /** The change that turns the defaults into these. It has no data key. */
+    /** The change that turns the defaults into these. It has neither data key nor doubt. */
     public Change asChange() {
         return new Change(set.written(this::get));
     }
@@ -66,6 +82,7 @@ public final class VolumeOptions {
     private Map<String, Object> fields() {
         Map<String, Object> fields = set.written(this::get);
         dataKey.ifPresent(key -> fields.put(VolumeKey.FIELD, key));
+        doubt.ifPresent(mark -> fields.put(Doubt.FIELD, mark));
         return fields;
     }
 
@@ -73,12 +90,13 @@ public final class VolumeOptions {
     public boolean equals(Object other) {
         return other instanceof VolumeOptions options
                 && set.equals(options.set)
-                && dataKey.equals(options.dataKey);
+                && dataKey.equals(options.dataKey)
+                && doubt.equals(options.doubt);
     }
 
     @Override
     public int hashCode() {
-        return 31 * set.hashCode() + dataKey.hashCode();
+        return Objects.hash(set, dataKey, doubt);
     }
 
     @Override

@@ -28,6 +28,7 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
     private final VolumeIndex<String> withTrash;
     private final TreePSet<VolumeId> beingSealed;
     private final TreePSet<VolumeId> scheduled;
+    private final TreePSet<VolumeId> doubted;
     private final int existing;
     private final long existingBytes;
     private final TreePMap<String, Project.Use> useOfProjects;
@@ -45,6 +46,7 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         withTrash = VolumeIndex.empty();
         beingSealed = TreePSet.empty();
         scheduled = TreePSet.empty();
+        doubted = TreePSet.empty();
         existing = 0;
         existingBytes = 0;
         useOfProjects = TreePMap.empty();
@@ -74,6 +76,7 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
                 is.flatMap(volume -> volume.lifecycle().schedule()).isPresent()
                         ? old.scheduled.plus(id)
                         : old.scheduled.minus(id);
+        doubted = is.flatMap(Doubt::of).isPresent() ? old.doubted.plus(id) : old.doubted.minus(id);
         existing = old.existing - (was.isPresent() ? 1 : 0) + (is.isPresent() ? 1 : 0);
         existingBytes =
                 old.existingBytes
@@ -156,6 +159,11 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
     /** Those that exist and have a schedule, in the order of their ids. */
     public Stream<Volume> scheduled() {
         return scheduled.stream().map(this::get);
+    }
+
+    /** Those that exist and wait for a person to accept them, in the order of their ids. */
+    public Stream<Volume> doubted() {
+        return doubted.stream().map(this::get);
     }
 
     /** How many exist; see {@link Volume#exists}. */

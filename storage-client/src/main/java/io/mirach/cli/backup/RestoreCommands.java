@@ -62,7 +62,7 @@ final class RestoreCommands {
             name = "cancel",
             description = {
                 "Cancel a running restore and delete its incomplete volume.",
-                "After 'cluster recover' the volume is kept, since it may have been in use."
+                "After 'cluster recover' the volume is kept, since it may have been in use. It is then in doubt; see 'mirach volume accept'."
             },
             footer = {"", "Example:", "  mirach backup cancel db-look"})
     static final class Cancel extends ChangeCommand {
@@ -101,7 +101,7 @@ final class RestoreCommands {
             return "cancel the restore of volume "
                     + restore.volume()
                     + (restore.problem().equals(Optional.of(Problems.SUSPENDED_RESTORE))
-                            ? ", and open the volume as it is"
+                            ? ", and keep the volume as it is"
                             : "");
         }
 

@@ -421,7 +421,9 @@ final class StandbyCommands {
             out.println("standby " + names(standby) + " is stopped");
             if (standby.state() == StandbyView.State.SUSPENDED) {
                 out.println(
-                        "its volumes may hold a partially applied backup, since the metadata group was recovered");
+                        "its volumes may hold a partially applied backup: fail back to them, or see 'mirach volume show "
+                                + volume
+                                + "'");
             }
         }
     }

@@ -36,7 +36,8 @@ import picocli.CommandLine.Parameters;
                     + " It is refused while the group can elect a leader. A replica with a"
                     + " damaged log is usable up to the damage. The cluster rebuilds the"
                     + " other replicas. Old replicas that come back serve no I/O, and are"
-                    + " kept until --discard-old."
+                    + " kept until --discard-old.",
+            "The group's volumes take no writes and get no backups until you run 'mirach volume accept'."
         },
         footer = {
             "",
@@ -84,8 +85,8 @@ final class PgRecoverCommand extends ChangeCommand {
             names = "--discard-old",
             description =
                     "Finish a recovery or acknowledge WRITES_LOST, after you have checked"
-                            + " the data. This deletes the group's old replicas, resumes backups and"
-                            + " expiry, and clears the report in 'mirach status'.")
+                            + " the data. This deletes the group's old replicas, resumes expiry and"
+                            + " the backups of accepted volumes, and clears the report in 'mirach status'.")
     boolean discardOld;
 
     private int number() {
@@ -270,8 +271,8 @@ final class PgRecoverCommand extends ChangeCommand {
                 name()
                         + (empty ? " is recreated empty on " : " goes on from the replica on ")
                         + last.recovery().map(PgView.Recovery::survivor).orElse("?")
-                        + "; check the volumes that use it, see 'mirach pg ls --watch' for the"
-                        + " other replicas");
+                        + "; see 'mirach pg ls --watch' for the other replicas, then check the"
+                        + " volumes that use it and run 'mirach volume accept'");
     }
 
     private void recoverAll(AdminClient client, PrintWriter out) throws InterruptedException {

@@ -1,11 +1,15 @@
 package io.mirach.cli.transfer;
 
+import io.mirach.admin.AdminClient;
 import io.mirach.cli.ApiOptions;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.TemporaryLogin;
 import io.mirach.cli.WriteFailure;
+import io.mirach.model.Doubt;
 import io.mirach.model.trust.Role;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.transfer.VolumeExport;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
@@ -93,6 +97,12 @@ final class ExportCommand implements Callable<Integer> {
                     "Allow exporting a volume of an encrypted project. The file is plaintext.")
     boolean unencrypted;
 
+    @Option(
+            names = "--in-doubt",
+            description =
+                    "Allow exporting a volume that is not accepted after a recovery, or its snapshots. The file does not show that it may lack data.")
+    boolean inDoubt;
+
     @Override
     public Integer call() throws InterruptedException {
         try (TemporaryLogin login = api.login(Role.OPERATOR)) {
@@ -104,7 +114,8 @@ final class ExportCommand implements Callable<Integer> {
         CommandSupervisor supervisor = new CommandSupervisor(spec);
         VolumeExport.Order order =
                 new VolumeExport.Order(name, file, format, from, force, unencrypted);
-        VolumeExport work = new VolumeExport(order, login::client, supervisor);
+        VolumeExport work =
+                new VolumeExport(order, () -> requireAccepted(login.client()), supervisor);
         supervisor.during(
                 () -> {
                     try {
@@ -122,6 +133,20 @@ final class ExportCommand implements Callable<Integer> {
                     return ExitCode.OK;
                 });
         return ExitCode.OK.number();
+    }
+
+    /** A nightly export would replace the last good file, which no mark protects. */
+    private AdminClient requireAccepted(AdminClient client) {
+        String volume = name.split("@", 2)[0];
+        Optional<Doubt> doubt =
+                inDoubt
+                        ? Optional.empty()
+                        : Doubt.of(client.volume(volume).options()).filter(Doubt::concernsContent);
+        if (doubt.isPresent()) {
+            throw new MirachException(ErrorCode.CONFLICT, doubt.get().detail(volume))
+                    .withRemedy("add --in-doubt, or " + doubt.get().remedy(volume));
+        }
+        return client;
     }
 
     private static InterruptedException interrupted(IOException e) {

@@ -9,6 +9,7 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.doubt.DoubtCalls;
 import io.mirach.admin.key.MasterKeyClient;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.HostPaths;
@@ -87,6 +88,12 @@ public final class AttachCommand extends ChangeCommand {
     boolean force;
 
     @Option(
+            names = "--repair",
+            description =
+                    "Allow writes to a volume that is in doubt after a recovery, as for fsck. Only this gateway may write, until you detach the volume.")
+    boolean repair;
+
+    @Option(
             names = "--migrate",
             description =
                     "Attach for a live migration. The first write through this gateway fences the source. Until then"
@@ -160,7 +167,12 @@ public final class AttachCommand extends ChangeCommand {
     @Override
     protected List<AdminCall> requests() {
         limit();
-        return List.of(VolumeAdminCalls.export(VolumeCommands.checkedName(name), body()));
+        return List.of(request());
+    }
+
+    private AdminCall request() {
+        String volume = VolumeCommands.checkedName(name);
+        return repair ? DoubtCalls.repair(volume, body()) : VolumeAdminCalls.export(volume, body());
     }
 
     private List<HostOrderView> hostsInTheWay(VolumeView volume) {
@@ -259,7 +271,7 @@ public final class AttachCommand extends ChangeCommand {
         awaitServed(
                 client,
                 name,
-                client.export(VolumeCommands.checkedName(name), body()),
+                client.calls().one(request(), ExportView.class),
                 limit(),
                 progress(),
                 out);

@@ -9,6 +9,7 @@ import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.Progress;
 import io.mirach.model.Attachment;
+import io.mirach.model.Doubt;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;
@@ -110,7 +111,8 @@ record AttachedCreation(CreateVolumeRequest wanted, String gateway) {
                 && volume.extentBytes() == wanted.extentBytes()
                 && volume.labels().equals(wanted.labels())
                 && volume.pool().equals(wanted.pool().orElse(Pool.DEFAULT))
-                && VolumeKey.replace(volume.options(), Optional.empty())
+                && VolumeKey.replace(
+                                Doubt.replace(volume.options(), Optional.empty()), Optional.empty())
                         .equals(VolumeOptions.DEFAULT.with(wanted.options()));
     }
 }

@@ -18,6 +18,7 @@ import io.mirach.cli.ListCommand;
 import io.mirach.cli.PoolName;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
+import io.mirach.model.Doubt;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
@@ -53,6 +54,7 @@ import picocli.CommandLine.Parameters;
             VolumeResizeCommand.class,
             VolumeMoveCommand.class,
             VolumeRenameCommand.class,
+            VolumeAcceptCommand.class,
             VolumeCommands.Rm.class
         })
 public final class VolumeCommands {
@@ -298,7 +300,10 @@ public final class VolumeCommands {
                                         v.name(),
                                         ByteSize.format(v.sizeBytes()),
                                         stored(v),
-                                        v.state(),
+                                        v.state() == Volume.State.AVAILABLE
+                                                        && Doubt.of(v.options()).isPresent()
+                                                ? "IN_DOUBT"
+                                                : v.state(),
                                         String.join(" ", v.gateways()),
                                         Stream.concat(
                                                         v.attachments().stream()

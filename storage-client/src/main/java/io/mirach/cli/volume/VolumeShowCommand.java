@@ -17,6 +17,7 @@ import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.RetentionCommand;
 import io.mirach.cli.Wording;
+import io.mirach.model.Doubt;
 import io.mirach.model.Pool;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeKey;
@@ -131,6 +132,21 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                                                                                 .orElse(
                                                                                         "no LUKS header")))
                                 .orElse("not known at the moment; see 'mirach status'"));
+        Doubt.of(v.options())
+                .ifPresent(
+                        doubt -> {
+                            out.println(
+                                    "in doubt          it "
+                                            + doubt.cause().finding()
+                                            + doubt.writer()
+                                                    .map(
+                                                            writer ->
+                                                                    "; only "
+                                                                            + writer
+                                                                            + " may write")
+                                                    .orElse("; it takes no writes"));
+                            out.println("                  " + doubt.remedy(v.name()));
+                        });
         out.println("extent size       " + ByteSize.format(v.extentBytes()));
         out.println("created           " + Wording.moment(v.createdAtMs()));
         OptionFlags.worded(v.options(), 18).forEach(out::println);

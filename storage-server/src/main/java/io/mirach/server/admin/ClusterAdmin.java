@@ -38,6 +38,7 @@ import io.mirach.server.admin.sso.ProviderLink;
 import io.mirach.server.admin.sso.SsoAdmin;
 import io.mirach.server.admin.volume.CloneAdmin;
 import io.mirach.server.admin.volume.Creations;
+import io.mirach.server.admin.volume.DoubtAdmin;
 import io.mirach.server.admin.volume.EncryptionAdmin;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.admin.volume.NewSlots;
@@ -54,6 +55,7 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.HeartbeatReply;
+import io.mirach.server.cluster.observation.LoneReplicas;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.history.Recorder;
 import io.mirach.server.keys.KeyService;
@@ -268,6 +270,10 @@ public final class ClusterAdmin {
                 parts.outlook(),
                 parts.clock(),
                 masterKeyAdmin()::newKey);
+    }
+
+    DoubtAdmin doubtAdmin() {
+        return new DoubtAdmin(leader, new LoneReplicas(parts.observations()), parts.clock());
     }
 
     EncryptionAdmin encryptionAdmin() {

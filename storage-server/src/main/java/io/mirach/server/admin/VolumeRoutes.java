@@ -20,6 +20,8 @@ import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.TrashedView;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.doubt.AcceptRequest;
+import io.mirach.admin.doubt.DoubtCalls;
 import io.mirach.admin.host.MappingRequest;
 import io.mirach.model.Project;
 import io.mirach.model.Volume;
@@ -43,6 +45,7 @@ final class VolumeRoutes {
 
     static void add(ApiRoutes routes) {
         volumes(routes);
+        doubts(routes);
         access(routes.about("Attachments"));
         hosts(routes.about("Attachments"));
         projects(routes.about("Projects"));
@@ -128,6 +131,30 @@ final class VolumeRoutes {
                         Parameter.REVISION)
                 .repeatable()
                 .does(VolumeRoutes::delete);
+    }
+
+    private static void doubts(ApiRoutes routes) {
+        routes.post(DoubtCalls.ACCEPT, Permission.CHANGE_VOLUMES)
+                .named("acceptVolume", "Accept a volume's content after a recovery")
+                .details("It takes writes again, and its backups continue in new chains.")
+                .body(AcceptRequest.class)
+                .does(
+                        (admin, request, body) ->
+                                admin.doubtAdmin().accept(NamedVolume.of(request), body));
+        routes.post(DoubtCalls.REPAIR, Permission.CHANGE_VOLUMES)
+                .named("repairVolume", "Export a volume that is not accepted yet, and allow writes")
+                .details(
+                        "Only this gateway may write, until the export ends. The volume keeps its mark.")
+                .takes(Parameter.WAIT)
+                .optionalBody(ExportRequest.class)
+                .answers(
+                        ExportView.class,
+                        (admin, request, body) ->
+                                admin.accessAdmin()
+                                        .repair(
+                                                NamedVolume.of(request),
+                                                body,
+                                                Query.of(request).patience()));
     }
 
     private static void delete(ClusterAdmin admin, Context request) {

@@ -4,6 +4,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobId;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.Doubt;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.backup.BackupRule;
@@ -295,19 +296,37 @@ public record BackupPlan(
         return backups.chainsOf(schedule).stream()
                 .flatMap(chain -> held(chain).stream())
                 .findFirst()
-                .map(
-                        volume ->
-                                new Problem(
-                                        ErrorCode.CONFLICT.name(),
-                                        "backups are paused until the recovery is ended, since volume "
-                                                + volume.name()
-                                                + " may have lost writes",
-                                        "check the volume, or restore it from a backup; then: "
-                                                + hold.commandsToEnd(volume)));
+                .map(this::pause);
+    }
+
+    private Problem pause(Volume volume) {
+        String name = volume.name();
+        Optional<Doubt> doubt = Doubt.of(volume).filter(Doubt::concernsContent);
+        if (doubt.isPresent()) {
+            return new Problem(
+                    ErrorCode.CONFLICT.name(),
+                    "backups are paused, since " + doubt.get().detail(name),
+                    doubt.get().remedy(name)
+                            + (hold.covers(volume) ? "; " + hold.commandsToEnd(volume) : ""));
+        }
+        return new Problem(
+                ErrorCode.CONFLICT.name(),
+                "backups are paused until the recovery is ended, since volume "
+                        + volume.name()
+                        + " may have lost writes",
+                "check the volume, or restore it from a backup; then: "
+                        + hold.commandsToEnd(volume));
     }
 
     private Optional<Volume> held(Chain chain) {
-        return image.volumes().find(chain.volume()).filter(hold::covers);
+        return image.volumes()
+                .find(chain.volume())
+                .filter(
+                        volume ->
+                                hold.covers(volume)
+                                        || Doubt.of(volume)
+                                                .filter(Doubt::concernsContent)
+                                                .isPresent());
     }
 
     private boolean isDue(Schedule schedule) {

@@ -40,6 +40,7 @@ final class BackupEdit extends Edit {
         if (command instanceof BackupCommand
                 || command instanceof CheckedOrder
                 || command instanceof RecoveryCommand
+                || command instanceof DoubtCommand.TakeStockAndMark
                 || before.backups().nextId() == Backups.NONE.nextId()
                 || made.next().version() == before.version()
                 || made.reply().code() != ErrorCode.OK) {

@@ -1,6 +1,7 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Doubt;
 import io.mirach.model.LayerId;
 import io.mirach.model.Lifecycle;
 import io.mirach.model.Origin;
@@ -135,6 +136,8 @@ final class CloneChanges {
         } catch (IllegalArgumentException e) {
             return MetaTransition.refuse(state, ErrorCode.INVALID_ARGUMENT, e.getMessage());
         }
+        // It inherits its parent's mark, but no repair.
+        clone = Doubt.writtenBy(clone, Optional.empty());
         ClusterImage cloned =
                 command.dropSnapshot()
                         ? ImageEdit.put(

@@ -28,8 +28,7 @@ public record Guarded(MetaCommand change) implements MetaCommand {
      * state, so concurrent requests can slip through. Then it fails with OVER_QUOTA.
      */
     public static MetaCommand ifNeeded(MetaCommand request, MetaState state) {
-        if (state.backups().stores().isEmpty()
-                || !(request instanceof GroupCommand.RecoverGroup || changesVolumes(request))) {
+        if (state.backups().stores().isEmpty() || !(recovers(request) || changesVolumes(request))) {
             return request;
         }
         if (state.level().inForce() >= ClusterLevel.GUARDED_SNAPSHOTS) {
@@ -82,7 +81,12 @@ public record Guarded(MetaCommand change) implements MetaCommand {
     }
 
     boolean recovers() {
-        return change instanceof GroupCommand.RecoverGroup;
+        return recovers(change);
+    }
+
+    private static boolean recovers(MetaCommand command) {
+        return command instanceof GroupCommand.RecoverGroup
+                || command instanceof DoubtCommand.RecoverAndMark;
     }
 
     @Override

@@ -27,7 +27,8 @@ public record MetaTransition(MetaState next, MetaReply reply) {
                                 BackupEdit.held(
                                         command, state, command.apply(state, image.get()))));
         return Revisions.raisedWithUsers(
-                state, HostChanges.withoutUnusedSecrets(image.get(), done));
+                state,
+                HostChanges.withoutUnusedSecrets(image.get(), DoubtChanges.followed(state, done)));
     }
 
     static MetaTransition to(

@@ -14,6 +14,7 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.SealTerms;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.observation.HeartbeatReply;
+import io.mirach.server.cluster.observation.LoneReplicas;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.history.Recorder;
 import io.mirach.server.keys.DataKeyRequests;
@@ -135,7 +136,8 @@ final class MetaServices implements MetadataStateMachine.Listener {
         this.stocktaking = new Stocktaking(groupOrders::volumes, meta::propose, groupOrders::log);
         // The published map follows a moment later, and steps must not be behind their plan.
         Supplier<ClusterImage> planned = () -> meta.state().image().orElseGet(links.map()::image);
-        VolumeSteps volumeSteps = new VolumeSteps(planned, meta, links.routing());
+        VolumeSteps volumeSteps =
+                new VolumeSteps(planned, meta, links.routing(), new LoneReplicas(observations));
         GroupSteps groupSteps =
                 new GroupSteps(planned, meta, links.connections(), observations, certification);
         this.reconciler =

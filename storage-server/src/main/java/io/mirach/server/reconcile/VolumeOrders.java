@@ -1,6 +1,7 @@
 package io.mirach.server.reconcile;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.Doubt;
 import io.mirach.model.Epoch;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroupId;
@@ -61,24 +62,32 @@ public final class VolumeOrders {
         List<GroupOrder> orders = opening(volume, group);
         volume.sealing()
                 .ifPresent(seal -> orders.add(GroupOrder.SealLayer.of(group, volume.id(), seal)));
-        orders.add(admitting(access, group));
+        orders.add(admitting(volume, access, group));
         return new SlotOrder.OpenWhole(group, volume.id(), move, 0, orders);
     }
 
-    static GroupOrder admitting(VolumeAccess access, PlacementGroupId group) {
+    /** The volume and its access must be of the same map. */
+    static GroupOrder admitting(Volume volume, VolumeAccess access, PlacementGroupId group) {
         return new GroupOrder.Admit(
                 group,
                 access.volume(),
                 access.admissionVersion(),
-                epochs(access, Access.WRITE),
-                epochs(access, Access.READ));
+                epochs(volume, access, Access.WRITE),
+                epochs(volume, access, Access.READ));
     }
 
-    private static List<Epoch> epochs(VolumeAccess access, Access which) {
+    private static List<Epoch> epochs(Volume volume, VolumeAccess access, Access which) {
         return access.held()
-                .filter(a -> access.reservationState().admitted(a) == which)
+                .filter(a -> admitted(volume, access, a) == which)
                 .map(Attachment::epoch)
                 .toList();
+    }
+
+    private static Access admitted(Volume volume, VolumeAccess access, Attachment attachment) {
+        Access reserved = access.reservationState().admitted(attachment);
+        return reserved == Access.WRITE && !Doubt.allowsWrites(volume, attachment)
+                ? Access.READ
+                : reserved;
     }
 
     /** The size that was ordered last, if any ever was: opening a volume does not change it. */

@@ -2,6 +2,8 @@ package io.mirach.server.reconcile;
 
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.Doubt;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.SlotBits;
 import io.mirach.model.Volume;
@@ -14,7 +16,9 @@ import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.observation.LoneReplicas;
 import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.DoubtCommand;
 import io.mirach.server.metadata.Guarded;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
@@ -42,11 +46,17 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
     private final Supplier<ClusterImage> image;
     private final MetaGroup meta;
     private final GroupOrders groupOrders;
+    private final LoneReplicas loneReplicas;
 
-    public VolumeSteps(Supplier<ClusterImage> image, MetaGroup meta, ClusterRouting routing) {
+    public VolumeSteps(
+            Supplier<ClusterImage> image,
+            MetaGroup meta,
+            ClusterRouting routing,
+            LoneReplicas loneReplicas) {
         this.image = image;
         this.meta = meta;
         this.groupOrders = new GroupOrders(routing);
+        this.loneReplicas = loneReplicas;
     }
 
     @Override
@@ -108,7 +118,24 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
     public CompletableFuture<Void> openVolume(VolumeStep.OpenVolume step) {
         Volume volume = step.volume();
         return orderInTurn(List.of(volume), this::opening)
+                .thenCompose(told -> markIfOnOneDisk(volume.id()).thenApply(marked -> told))
                 .thenCompose(told -> logDone(told, new VolumeCommand.VolumeOpened(volume.id())));
+    }
+
+    /** A new volume has lost nothing, but its writes would be no safer than a recovered one's. */
+    private CompletableFuture<Void> markIfOnOneDisk(VolumeId id) {
+        ClusterImage now = image.get();
+        boolean marks =
+                meta.state().level().inForce() >= ClusterLevel.SAFE_DEFAULTS
+                        && now.volumes()
+                                .find(id)
+                                .filter(volume -> volume.state() == Volume.State.CREATING)
+                                .filter(volume -> Doubt.of(volume).isEmpty())
+                                .filter(volume -> loneReplicas.hold(now, volume))
+                                .isPresent();
+        return marks
+                ? log(new DoubtCommand.Mark(List.of(id), Doubt.Cause.ONE_REPLICA))
+                : CompletableFuture.completedFuture(null);
     }
 
     /**
@@ -197,7 +224,7 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
     public CompletableFuture<Void> admit(VolumeStep.Admit step) {
         Volume volume = step.volume();
         VolumeAccess access = step.access();
-        return orderGroups(volume, group -> VolumeOrders.admitting(access, group))
+        return orderGroups(volume, group -> VolumeOrders.admitting(volume, access, group))
                 .handle((told, failure) -> installed(volume, access, told, failure))
                 .thenCompose(logged -> logged);
     }

@@ -1,6 +1,7 @@
 package io.mirach.server.recovery;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
@@ -9,6 +10,7 @@ import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.cluster.observation.NodeObservations;
+import io.mirach.server.metadata.DoubtCommand;
 import io.mirach.server.metadata.HeldVolume;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaGeneration;
@@ -85,7 +87,7 @@ public final class Stocktaking {
                 && awaited(state.image().orElseThrow(), seen).isEmpty()
                 && underWay.compareAndSet(false, true)) {
             stopMoves(state)
-                    .thenCompose(stopped -> take(state.image().orElseThrow()))
+                    .thenCompose(stopped -> take(state))
                     .whenComplete(
                             (done, failure) -> {
                                 if (failure != null) {
@@ -115,7 +117,12 @@ public final class Stocktaking {
     }
 
     /** One request at a time. */
-    public CompletableFuture<?> take(ClusterImage image) {
+    public CompletableFuture<?> take(MetaState state) {
+        ClusterImage image = state.image().orElseThrow();
+        MetaCommand end =
+                state.level().inForce() >= ClusterLevel.SAFE_DEFAULTS
+                        ? new DoubtCommand.TakeStockAndMark()
+                        : new RecoveryCommand.StockTaken();
         Stock all = new Stock(new TreeMap<>(), new SlotClaims());
         // Of volumes that were created since the recovery, the groups have yet to hear.
         image.volumes().keySet().stream()
@@ -123,7 +130,7 @@ public final class Stocktaking {
                 .forEach(all::of);
         return inTurn(image.placementGroups().keySet(), group -> ask(group, 0, all))
                 .thenCompose(asked -> inTurn(all.held().keySet(), id -> logged(all.adoption(id))))
-                .thenCompose(adopted -> logged(new RecoveryCommand.StockTaken()));
+                .thenCompose(adopted -> logged(end));
     }
 
     private CompletableFuture<HeldVolumes> ask(PlacementGroupId group, long after, Stock all) {

@@ -17,6 +17,7 @@ import io.mirach.server.admin.node.ScrubAdmin;
 import io.mirach.server.admin.pool.MoveAdmin;
 import io.mirach.server.admin.pool.PoolAdmin;
 import io.mirach.server.admin.volume.CloneAdmin;
+import io.mirach.server.admin.volume.DoubtAdmin;
 import io.mirach.server.admin.volume.SnapshotAdmin;
 import io.mirach.server.admin.volume.TrashAdmin;
 import io.mirach.server.admin.volume.VolumeAdmin;
@@ -43,6 +44,10 @@ public final class SimulatedApi {
 
     public CloneAdmin clones() {
         return admin.cloneAdmin();
+    }
+
+    public DoubtAdmin doubts() {
+        return admin.doubtAdmin();
     }
 
     public TrashAdmin trash() {

@@ -194,7 +194,7 @@ class StocktakingModelTest {
                             return CompletableFuture.completedFuture(again);
                         },
                         order -> CompletableFuture.failedFuture(new AssertionError(order)))
-                .take(image())
+                .take(state)
                 .join();
         follow();
     }

@@ -20,6 +20,8 @@ import io.mirach.protocol.Opcode;
 import io.mirach.server.TestRecords;
 import io.mirach.server.chunk.AddressedOrder;
 import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.observation.LoneReplicas;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.LevelCommand;
@@ -78,7 +80,12 @@ class VolumeStepsTest {
         ClusterRouting routing =
                 new ClusterRouting(this::image, nodes, loops.next(), RoutingConfig.DEFAULT);
         meta = new MetaGroup(() -> Optional.of(log), routing);
-        steps = new VolumeSteps(() -> laggingMap.orElseGet(this::image), meta, routing);
+        steps =
+                new VolumeSteps(
+                        () -> laggingMap.orElseGet(this::image),
+                        meta,
+                        routing,
+                        new LoneReplicas(new NodeObservations(() -> 0, () -> 3)));
         log(new GroupCommand.ActivateGroup(PG));
         var slots = Collections.nCopies(Slot.COUNT, PG);
         id = new VolumeId(log(TestRecords.createVolume("vm1", 4 << 20, 64 << 10, slots, 0, false)));

@@ -33,7 +33,7 @@ final class Commands {
                     protect-snapshot clone-volume clone-head flatten-volume volume-flattened
                     attach admission-installed release revoke raising raised rename-volume clone-on-twin
                     trash-volume-deferred delete-snapshot-deferred create-once all-of adopt-volume
-                    stock-taken recovery-checked secure checked-order refused add-token renew-token
+                    recovery-checked secure checked-order refused add-token renew-token
                     revoke-access confirm-access set-sso remove-sso sso-login set-recovery-key
                     set-project-limits enrol-gateway add-gateway remove-gateway
                     evict-gateway order-host withdraw-host record-events unless-recovered
@@ -43,6 +43,7 @@ final class Commands {
                     begin-move advance-move change-pool retire-groups remove-pool remove-group
                     add-master-key add-master-key-version check-master-key encrypt-project
                     disable-master-key enable-master-key shred-project release-data-key
+                    recover-and-mark take-stock-and-mark mark-volumes accept-volume
                     """);
 
     /** They need HTTP, keys, a gateway process, a backup store or an older level. */
@@ -52,7 +53,7 @@ final class Commands {
                     update-node relocate-node remove-node add-disk set-project remove-project
                     record-digest confirm-digest end-migration set-export set-export-keeping-mode
                     remove-export backups guarded set-closed invite redeem add-client rotate-ca
-                    certified ordered noted audit-delivered set-strict-reads
+                    certified ordered noted audit-delivered set-strict-reads repair-volume stock-taken
                     """);
 
     private static final Pattern NAME = Pattern.compile("\"command\":\"([^\"]+)\"");

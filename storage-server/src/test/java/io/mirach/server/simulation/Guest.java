@@ -8,6 +8,7 @@ import io.mirach.client.SimulatedClients;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
+import io.mirach.model.Doubt;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
@@ -140,6 +141,11 @@ final class Guest {
                                         }));
     }
 
+    /** Reads a volume that is in doubt, and tries to write to it. */
+    void tryDoubted(Volume volume) {
+        attach(volume, false, disk -> use(volume, disk));
+    }
+
     private List<Volume> existing() {
         return cluster.map().volumes().values().stream().filter(Volume::exists).toList();
     }
@@ -243,7 +249,22 @@ final class Guest {
                 value == BlockHistory.ZEROES
                         ? disk.writeZeroes(offset(first), offset(count), world.chance(0.3))
                         : disk.write(offset(first), Unpooled.wrappedBuffer(filled(value, count)));
-        return done.thenRun(() -> writes.forEach(write -> write.acknowledged(model.tick())));
+        return done.thenRun(
+                () -> {
+                    checkAccepted(volume);
+                    writes.forEach(write -> write.acknowledged(model.tick()));
+                });
+    }
+
+    /**
+     * A write has succeeded, so the mark that the volume had before it was attached must be gone.
+     */
+    private void checkAccepted(Volume attached) {
+        world.check(
+                Doubt.of(attached).isEmpty()
+                        || !Doubt.of(attached).equals(model.of(attached).doubt())
+                        || !cluster.map().metaGroupId().equals(metaGroup),
+                () -> attached.name() + " has taken a write, and nobody has accepted it");
     }
 
     static byte[] filled(long value, int blocks) {
@@ -362,14 +383,20 @@ final class Guest {
                         cluster.map()
                                 .accessTo(volume.id())
                                 .held()
-                                .noneMatch(held -> held.epoch().equals(disk.epoch())));
+                                .noneMatch(held -> held.epoch().equals(disk.epoch())),
+                () -> model.of(volume).wasInDoubtSince(attachedNanos));
+    }
+
+    private <T> T await(CompletableFuture<T> read, BooleanSupplier accessHasEnded) {
+        return await(read, accessHasEnded, () -> false);
     }
 
     /**
-     * I/O waits through every fault. It fails only if a disk is full, or the access has ended in
-     * the committed map.
+     * I/O waits through every fault. It fails only if a disk is full, the volume is in doubt, or
+     * the access has ended in the committed map.
      */
-    private <T> T await(CompletableFuture<T> io, BooleanSupplier accessHasEnded) {
+    private <T> T await(
+            CompletableFuture<T> io, BooleanSupplier accessHasEnded, BooleanSupplier wasInDoubt) {
         try {
             return Scheduler.join(io);
         } catch (CompletionException e) {
@@ -379,6 +406,7 @@ final class Guest {
                                 accessHasEnded.getAsBoolean()
                                         || cluster.wasKeyDisabledSince(attachedNanos)
                                         || !cluster.map().metaGroupId().equals(metaGroup);
+                        case READ_ONLY -> wasInDoubt.getAsBoolean();
                         case NO_SPACE -> cluster.disks.wereFilledSince(attachedNanos);
                         default -> false;
                     };

@@ -2,6 +2,8 @@ package io.mirach.server.simulation;
 
 import io.mirach.model.Block;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.Doubt;
 import io.mirach.model.Epoch;
 import io.mirach.model.GroupRecovery;
 import io.mirach.model.Origin;
@@ -11,6 +13,7 @@ import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.move.SlotMove;
@@ -28,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -156,6 +160,8 @@ final class Model {
         private Volume last;
         private long changedAtIndex;
         private long newestWriter;
+        // When its last mark was accepted.
+        private long acceptedNanos = -1;
         private boolean promised;
         // A recovery of the meta group lost or took back an order for it.
         private boolean unknown;
@@ -248,6 +254,14 @@ final class Model {
             writesByEpoch.headMap(newestWriter).clear();
         }
 
+        Optional<Doubt> doubt() {
+            return Doubt.of(last);
+        }
+
+        boolean wasInDoubtSince(long nanos) {
+            return doubt().isPresent() || acceptedNanos >= nanos;
+        }
+
         boolean isFenced(Epoch epoch) {
             return epoch.value() < newestWriter;
         }
@@ -260,6 +274,8 @@ final class Model {
     private final Map<Long, Cut> cuts = new HashMap<>();
     private final SlotHolders holders = new SlotHolders();
     private MetaState state = MetaState.EMPTY;
+    // Then a recovery may have been ordered below the level that marks volumes.
+    private boolean hadVolumesAtOlderLevel;
     private long time;
 
     Model(World world, FakeRaft raft, Tally tally) {
@@ -303,6 +319,11 @@ final class Model {
             metaRecovered(raft.group(map.metaGroupId()).orElseThrow().baseIndex());
         }
         map.volumes().values().forEach(volume -> follow(volume, index));
+        hadVolumesAtOlderLevel |=
+                next.level().inForce() < ClusterLevel.SAFE_DEFAULTS && !map.volumes().isEmpty();
+        if (hasTakenStock() && earlier.recovery().filter(old -> !old.stockTaken()).isPresent()) {
+            checkMarked(map, volume -> volume.id().value() < MetaGeneration.of(map.metaGroupId()));
+        }
         if (hasTakenStock()) {
             holders.stockTaken();
             map.volumes().values().stream()
@@ -313,10 +334,23 @@ final class Model {
             PlacementGroup old = before.placementGroups().getOrDefault(group.id(), group);
             if (!old.raftGroupId().equals(group.raftGroupId())) {
                 groupRecovered(group);
+                if (map.metaGroupId().equals(before.metaGroupId())) {
+                    checkMarked(map, volume -> volume.slots().contains(group.id()));
+                }
             }
         }
         volumes.values()
                 .forEach(content -> checkKept(content, map.volumes().find(content.last.id())));
+    }
+
+    private void checkMarked(ClusterImage map, Predicate<Volume> recovered) {
+        map.volumes().values().stream()
+                .filter(recovered.and(Volume::exists))
+                .forEach(
+                        volume ->
+                                world.check(
+                                        hadVolumesAtOlderLevel || Doubt.of(volume).isPresent(),
+                                        () -> "a recovery has not marked " + volume.name()));
     }
 
     private void follow(Volume volume, long index) {
@@ -331,6 +365,9 @@ final class Model {
         Volume before = content.last;
         content.last = volume;
         content.changedAtIndex = index;
+        if (Doubt.of(before).isPresent() && content.doubt().isEmpty()) {
+            content.acceptedNanos = world.now();
+        }
         if (content.unsettled) {
             return;
         }

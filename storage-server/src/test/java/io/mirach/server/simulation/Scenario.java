@@ -46,6 +46,7 @@ final class Scenario {
     private final VolumeOwner owner;
     private final Map<String, CompletableFuture<Void>> workers = new TreeMap<>();
     private Optional<Driver> driver = Optional.empty();
+    private Optional<Acceptor> acceptor = Optional.empty();
     private boolean storming;
 
     Scenario(SimulatedCluster cluster, Kind kind) {
@@ -76,6 +77,7 @@ final class Scenario {
             cluster.network.makeReleased("g2");
         }
         List<Guest> guests = List.of(new Guest(cluster, "g1"), new Guest(cluster, "g2"));
+        acceptor = Optional.of(new Acceptor(cluster, guests.get(0), owner));
         SimulatedProcess owners = new SimulatedProcess(world, "owner");
         Map<String, Runnable> users =
                 new TreeMap<>(
@@ -232,6 +234,10 @@ final class Scenario {
             driver.map(Driver::leftovers)
                     .orElse(List.of())
                     .forEach(name -> unfinished.add("the driver has left " + name));
+            boolean idle = workers.values().stream().allMatch(CompletableFuture::isDone);
+            if (acceptor.filter(person -> !person.accept(idle)).isPresent()) {
+                unfinished.add("volumes are in doubt");
+            }
             workers.forEach(
                     (name, ended) -> {
                         if (!ended.isDone()) {

@@ -146,7 +146,7 @@ final class VolumeOwner {
         return first;
     }
 
-    private void create() {
+    void create() {
         String pool =
                 world.oneOf(Layout.of(cluster.map()).pools().keySet().stream().sorted().toList());
         CreateVolumeRequest request =

@@ -3,6 +3,7 @@ package io.mirach.model.backup;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import io.mirach.model.Doubt;
 import io.mirach.model.IoLimits;
 import io.mirach.model.OptionsReader;
 import io.mirach.model.Pool;
@@ -33,6 +34,7 @@ public record SavedVolume(
     public SavedVolume {
         // Backups hold plaintext under a key of their own.
         options = VolumeKey.replace(options, Optional.empty());
+        options = Doubt.replace(options, Optional.empty());
         encrypted = encrypted.filter(is -> is);
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);

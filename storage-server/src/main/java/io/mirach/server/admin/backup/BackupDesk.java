@@ -10,6 +10,7 @@ import io.mirach.admin.backup.work.Problems;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.Doubt;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.backup.BackupId;
@@ -26,9 +27,11 @@ import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.backup.Dispatch;
 import io.mirach.server.backup.Workers;
 import io.mirach.server.metadata.BackupCommand;
+import io.mirach.server.metadata.DoubtCommand;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.time.AgreedTime;
 import java.util.List;
 import java.util.Map;
@@ -218,6 +221,16 @@ public final class BackupDesk {
         long id = leader.change(new BackupCommand(change)).id();
         workers().tell();
         return id;
+    }
+
+    /** Before a follower is stopped: a suspended one's volumes then open as they are. */
+    void markIfSuspended(Follower follower) {
+        // A dry run would end here, before the change that it is about.
+        if (follower.phase() == Follower.Phase.SUSPENDED
+                && leader.level().inForce() >= ClusterLevel.SAFE_DEFAULTS
+                && !leader.isDryRun()) {
+            leader.change(new DoubtCommand.Mark(follower.volumes(), Doubt.Cause.HALF_RESTORED));
+        }
     }
 
     <T> T ask(BackupJob question, Class<T> answer) {

@@ -74,7 +74,9 @@ public final class FollowerAdmin {
     }
 
     public void cancelRestore(long volume) {
-        desk.change(new BackupChange.StopFollowing(desk.reports().restoring(volume).id()));
+        Follower restore = desk.reports().restoring(volume);
+        desk.markIfSuspended(restore);
+        desk.change(new BackupChange.StopFollowing(restore.id()));
     }
 
     public StandbyAdmin standbys() {

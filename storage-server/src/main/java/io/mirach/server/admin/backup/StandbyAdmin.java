@@ -74,6 +74,7 @@ public final class StandbyAdmin {
     }
 
     public void stopStandby(long id) {
+        desk.markIfSuspended(standby(id));
         new StandbyOpening(desk, standby(id))
                 .order(
                         Handovers.areInForce(desk)

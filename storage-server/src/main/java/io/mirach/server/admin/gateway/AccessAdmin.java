@@ -7,6 +7,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.Doubt;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.NbdUri;
@@ -25,6 +26,8 @@ import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.cluster.MappedSnapshots;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.AllOf;
+import io.mirach.server.metadata.DoubtCommand;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -69,6 +72,24 @@ public final class AccessAdmin {
      */
     public ExportView export(NamedVolume named, ExportRequest request, Duration patience)
             throws InterruptedException {
+        return export(named, request, false, patience);
+    }
+
+    /** The same, and the gateway may write although the volume is not accepted yet. */
+    public ExportView repair(NamedVolume named, ExportRequest request, Duration patience)
+            throws InterruptedException {
+        if (request.mode() != Attachment.Mode.READ_WRITE
+                || request.migrationWindowMs().isPresent()) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "a repair needs the volume read-write, and for itself");
+        }
+        return export(named, request, true, patience);
+    }
+
+    private ExportView export(
+            NamedVolume named, ExportRequest request, boolean repairs, Duration patience)
+            throws InterruptedException {
         ClusterImage image = leader.readyImage();
         Volume volume = named.in(image);
         MappedSnapshots.refuseWriter(volume, request.mode());
@@ -92,14 +113,18 @@ public final class AccessAdmin {
                         0,
                         request.audience(),
                         Optional.empty());
-        order(export, request.force(), migrationWindowMs(request));
+        order(
+                export,
+                request.force(),
+                migrationWindowMs(request),
+                repairs && Doubt.of(volume).isPresent());
         if (!patience.isZero()) {
             awaitServed(export, patience);
         }
         return leader.reports(image).export(export);
     }
 
-    private void order(Export export, boolean force, long migrationWindowMs) {
+    private void order(Export export, boolean force, long migrationWindowMs, boolean repairs) {
         if (!force) {
             leader.settled(now -> !mayBeLeaving(now, export), GIVE_BACK_MS);
         }
@@ -110,7 +135,19 @@ public final class AccessAdmin {
                                 force,
                                 migrationWindowMs,
                                 service.expired(export.volume())));
-        if (leader.level().inForce() >= command.level()) {
+        if (repairs) {
+            long version =
+                    leader.change(
+                                    new AllOf(
+                                            List.of(
+                                                    new DoubtCommand.Repair(
+                                                            export.volume(), export.gateway()),
+                                                    command)))
+                            .mapVersion();
+            // The gateway may hold the volume already, as a reader.
+            leader.settled(
+                    now -> now.accessTo(export.volume()).admitted() && now.version() >= version);
+        } else if (leader.level().inForce() >= command.level()) {
             leader.change(command);
         } else {
             command.refusal(leader.state(), leader.image()).ifPresent(no -> no.reply().orThrow());

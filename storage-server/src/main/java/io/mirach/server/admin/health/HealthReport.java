@@ -74,6 +74,7 @@ final class HealthReport {
         NodeObservations seen = reports.observations();
         new LostWrites(image, seen).judge(reasons, reports.moves());
         new LostBlocks(image, seen).judge(reasons);
+        DoubtHealth.judge(image, reasons);
         new GroupHealth(reasons, seen).judge(all, nodes);
         new ReachHealth(seen, reasons).judge(nodes, gateways, groups);
         DfView df = reports.space().df();

@@ -49,6 +49,10 @@ public final class VolumeHealth {
         PG_DIFFERENT(Health.ERROR, "replicas may differ", ASK_OPERATOR),
         FULL(Health.ERROR, "writes are refused, because a disk is full", ASK_OPERATOR),
         REQUESTS_STUCK(Health.ERROR, "requests of the gateway hang", ASK_OPERATOR),
+        VOLUME_IN_DOUBT(
+                Health.WARN,
+                "takes no writes since a recovery",
+                "check the data; then: mirach volume accept VOLUME"),
         GATEWAY_DOWN(
                 Health.WARN,
                 "attached at a gateway that is not heard",
@@ -111,6 +115,13 @@ public final class VolumeHealth {
         judgeGroups(reports.observations());
         image.gateways().keySet().forEach(gateway -> judgeGateway(gateway, reports.observations()));
         PathFault.of(reports.hosts(), reports.observations()::isGatewayUp).forEach(this::note);
+        image.volumes()
+                .doubted()
+                .forEach(
+                        volume ->
+                                byVolume.computeIfAbsent(
+                                                volume.id(), first -> EnumSet.noneOf(Trouble.class))
+                                        .add(Trouble.VOLUME_IN_DOUBT));
     }
 
     private void note(PathFault fault) {

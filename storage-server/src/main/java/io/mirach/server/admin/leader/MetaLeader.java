@@ -24,6 +24,7 @@ import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.AllOf;
+import io.mirach.server.metadata.DoubtChanges;
 import io.mirach.server.metadata.Guarded;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
@@ -331,6 +332,7 @@ public final class MetaLeader {
         MetaCommand command;
         try {
             SnapshotLimit.require(request, state(), observations.disks()::snapshotBudget);
+            DoubtChanges.requireNoWriter(request, state());
             command = Guarded.ifNeeded(precondition.apply(request), state());
         } catch (MirachException refusal) {
             return CompletableFuture.failedFuture(refusal);

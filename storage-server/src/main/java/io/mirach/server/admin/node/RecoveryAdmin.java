@@ -6,6 +6,7 @@ import io.mirach.admin.ErrorView;
 import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.RecoveryView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.GroupRecovery;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -20,6 +21,7 @@ import io.mirach.server.admin.health.LostWrites;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
+import io.mirach.server.metadata.DoubtCommand;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.move.SlotMoves;
 import java.time.Clock;
@@ -172,7 +174,7 @@ public final class RecoveryAdmin {
             leader.change(new GroupCommand.ActivateGroup(group.id()));
         }
         UUID raftGroupId = ids.get();
-        leader.change(
+        var order =
                 new GroupCommand.RecoverGroup(
                         group.id(),
                         group.raftGroupId(),
@@ -181,7 +183,11 @@ public final class RecoveryAdmin {
                         raftGroupId,
                         clock.millis(),
                         applied,
-                        before.newestIndex()));
+                        before.newestIndex());
+        leader.change(
+                leader.level().inForce() >= ClusterLevel.SAFE_DEFAULTS
+                        ? new DoubtCommand.RecoverAndMark(order)
+                        : order);
         LOG.warn(
                 "{} is recovered with possible loss at an administrator's request, as Raft group {}"
                         + " instead of {}: {}",

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.BeanSerializer;
 import com.fasterxml.jackson.databind.ser.PropertyWriter;
 import io.mirach.admin.VolumeView;
+import io.mirach.model.Doubt;
 import io.mirach.model.HasDefault;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeOption;
@@ -174,6 +175,12 @@ final class Schemas {
             properties.set(
                     VolumeKey.FIELD,
                     of(VolumeKey.class).put("description", "present if the volume is encrypted"));
+            properties.set(
+                    Doubt.FIELD,
+                    of(Doubt.class)
+                            .put(
+                                    "description",
+                                    "present until a person accepts the volume after a recovery"));
         }
     }
 

@@ -190,6 +190,7 @@ public final class FollowerChanges {
                         "mirach standby stop " + volume.name() + ", then fail back again");
             }
             edit.fence(volume.id());
+            Acceptance.letWrite(edit, volume.id(), Optional.of(worker));
             edit.resize(volume.id(), Math.max(volume.sizeBytes(), step.sizesBytes().get(i)));
         }
         edit.set(
@@ -246,6 +247,7 @@ public final class FollowerChanges {
                     edit.backups()
                             .with(follower.with(List.copyOf(members)).claimed(Optional.empty())));
         } else {
+            follower.volumes().forEach(volume -> Acceptance.byWorker(edit, volume));
             end(edit, follower.ending(Optional.empty(), Optional.empty()));
         }
     }
@@ -311,6 +313,7 @@ public final class FollowerChanges {
 
     private static void end(Edit edit, Follower ending) {
         ending.volumes().forEach(edit::fence);
+        ending.volumes().forEach(volume -> Acceptance.letWrite(edit, volume, Optional.empty()));
         edit.set(edit.backups().with(ending));
         Opening.advance(edit, ending.id());
     }
@@ -339,6 +342,9 @@ public final class FollowerChanges {
                                                 .isPresent());
         List<Follower.Member> members = new ArrayList<>();
         for (Follower.Member member : follower.members()) {
+            if (taken) {
+                Acceptance.byWorker(edit, member.volume());
+            }
             // A fallback stays, as the user's.
             (taken ? member.content().base() : member.coming().flatMap(Follower.Content::base))
                     .ifPresent(old -> edit.dropSnapshot(member.volume(), old.snapshot()));

@@ -2,6 +2,7 @@ package io.mirach.server.simulation.backup;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Doubt;
 import io.mirach.model.Epoch;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -29,6 +30,7 @@ import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.DirectMetaLog;
+import io.mirach.server.metadata.DoubtCommand;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
@@ -36,6 +38,7 @@ import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.metadata.MetaRebuild;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.RecoveryCommand;
+import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.metadata.backup.Backups;
@@ -181,7 +184,7 @@ final class Site {
                                 () -> {
                                     throw new UnsupportedOperationException();
                                 }));
-        log(new RecoveryCommand.StockTaken());
+        log(new DoubtCommand.TakeStockAndMark());
         log(new RecoveryCommand.RecoveryChecked(nowMs));
     }
 
@@ -195,15 +198,16 @@ final class Site {
         UUID next = Scheduler.randomId();
         noteRecovery();
         order(
-                new GroupCommand.RecoverGroup(
-                        GROUP,
-                        group.raftGroupId(),
-                        group.replicaSet().version(),
-                        group.replicaSet().replicas().get(0),
-                        next,
-                        Scheduler.wallTimeMs(),
-                        1,
-                        2));
+                new DoubtCommand.RecoverAndMark(
+                        new GroupCommand.RecoverGroup(
+                                GROUP,
+                                group.raftGroupId(),
+                                group.replicaSet().version(),
+                                group.replicaSet().replicas().get(0),
+                                next,
+                                Scheduler.wallTimeMs(),
+                                1,
+                                2)));
         log(new GroupCommand.GroupRecovered(GROUP, next));
     }
 
@@ -298,7 +302,22 @@ final class Site {
                                         .map(
                                                 ids ->
                                                         new SnapshotCommand.SnapshotsForgotten(
-                                                                id, ids)));
+                                                                id, ids)))
+                .or(() -> acceptance(volume));
+    }
+
+    /** The operator accepts each volume once its recovery is ended. */
+    private Optional<MetaCommand> acceptance(Volume volume) {
+        return Doubt.of(volume)
+                .filter(any -> volume.exists() && backups().followerOf(volume.id()).isEmpty())
+                .filter(any -> !RecoveryHold.of(log.state()).covers(volume))
+                .map(
+                        doubt ->
+                                new DoubtCommand.Accept(
+                                        volume.id(),
+                                        doubt.markedIn(),
+                                        Scheduler.wallTimeMs(),
+                                        Scheduler.randomId()));
     }
 
     /** Returns the reply's id, once the placement groups have followed. */
@@ -352,6 +371,11 @@ final class Site {
 
     /** As a worker. */
     void fill(VolumeId volume, Content next) {
+        Volume written = image().volumes().get(volume);
+        Entitlement.require(
+                image().accessTo(volume).held().allMatch(held -> Doubt.allowsWrites(written, held)),
+                "placement groups would refuse this write to %s",
+                written.name());
         beforeLastWrite.put(volume, heads.put(volume, next));
     }
 

@@ -75,6 +75,7 @@ abstract class Recovery implements Fault {
             regainMetaQuorum(cluster, loss);
             workload.setCalm(false);
             Set<Integer> recovered = recoverGroups(cluster);
+            inventory.accept();
             scene.needed(RegistersWorkload.class).holders().attachAfterRecovery();
             workload.confirmAll();
             inventory.checkSurvived();

@@ -80,6 +80,10 @@ final class BackedUpVolume {
         return worker.name();
     }
 
+    boolean isStandby(String name) {
+        return name.equals(standby);
+    }
+
     boolean owns(SnapshotView snapshot) {
         return snapshot.volume().equals(standby) || snapshot.name().startsWith("backup-");
     }

@@ -12,6 +12,7 @@ import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -78,6 +79,24 @@ final class Contents implements AutoCloseable {
         }
         for (CompletableFuture<Void> write : writes) {
             FutureFailure.await(write);
+        }
+        FutureFailure.await(volume.detach());
+    }
+
+    void requireRefusesWrites(String name) throws InterruptedException {
+        AttachedVolume volume =
+                FutureFailure.await(client.attach(name, Attachment.Mode.READ_WRITE));
+        ErrorCode outcome =
+                FutureFailure.await(
+                        volume.discard(0, SIZE_BYTES)
+                                .handle(
+                                        (done, failure) ->
+                                                failure == null
+                                                        ? ErrorCode.OK
+                                                        : FutureFailure.named(failure).code()));
+        if (outcome != ErrorCode.READ_ONLY) {
+            throw new PromiseBrokenException(
+                    "nobody has accepted " + name + ", but a discard ends with " + outcome);
         }
         FutureFailure.await(volume.detach());
     }

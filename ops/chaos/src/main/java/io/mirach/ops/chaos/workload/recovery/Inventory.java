@@ -1,5 +1,6 @@
 package io.mirach.ops.chaos.workload.recovery;
 
+import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderRequest;
@@ -7,6 +8,9 @@ import io.mirach.admin.PlatformClient;
 import io.mirach.admin.ProtectSnapshotRequest;
 import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.SnapshotView;
+import io.mirach.admin.VolumeView;
+import io.mirach.admin.doubt.AcceptRequest;
+import io.mirach.admin.doubt.DoubtCalls;
 import io.mirach.model.Attachment;
 import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
@@ -121,7 +125,22 @@ public final class Inventory implements AutoCloseable {
         beforeLoss = snapshots();
     }
 
-    /** Once the recovered cluster serves. */
+    /**
+     * Once the recovered cluster serves: checks that writes are refused, and accepts all volumes.
+     */
+    public void accept() throws InterruptedException {
+        contents.requireRefusesWrites(volume);
+        contents.require(volume, Content.BEFORE_LOSS);
+        for (VolumeView each : orders.ask("list of volumes", admin::volumes)) {
+            if (!backups.isStandby(each.name())) {
+                // The lost nodes return later, so that the survivor is tried alone too.
+                AdminCall call = DoubtCalls.accept(each.name(), new AcceptRequest(true));
+                orders.carryOut("request to accept a volume", again -> admin.calls().call(call));
+            }
+        }
+    }
+
+    /** Once its volumes are accepted. */
     public void checkSurvived() throws InterruptedException {
         // A host must not continue on blocks that may have gone back in time.
         if (!orders.ask("list of hosts", () -> admin.volume(clone).hosts()).isEmpty()) {

@@ -1,0 +1,319 @@
+package io.mirach.server.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mirach.model.Attachment;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.Doubt;
+import io.mirach.model.Epoch;
+import io.mirach.model.Export;
+import io.mirach.model.Gateway;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.trust.Caller;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.SlotOrder;
+import io.mirach.server.admin.backup.BackupDesk;
+import io.mirach.server.admin.backup.FollowerAdmin;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.backup.BackupPlan;
+import io.mirach.server.backup.Dispatch;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.observation.NodeObservations;
+import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.reconcile.VolumeOrders;
+import io.mirach.server.time.AgreedClocks;
+import io.mirach.server.time.ClusterClock;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a recovery's mark forbids, and how it ends. */
+class DoubtChangesTest {
+    private static final PlacementGroupId GROUP = new PlacementGroupId(1);
+
+    private final BackupSite site = new BackupSite(1);
+    private final VolumeId db;
+
+    DoubtChangesTest() {
+        site.become(site.state.with(new ClusterLevel(ClusterLevel.NEWEST, ClusterLevel.NEWEST)));
+        db = site.create("db");
+    }
+
+    private void recover() {
+        var order =
+                new DoubtCommand.RecoverAndMark((GroupCommand.RecoverGroup) site.groupRecovery());
+        site.log(Guarded.ifNeeded(order, site.state)).orThrow();
+        site.settle();
+        UUID raftGroup = site.image().placementGroups().get(GROUP).raftGroupId();
+        site.log(new GroupCommand.GroupRecovered(GROUP, raftGroup)).orThrow();
+        site.log(new GroupCommand.DiscardReplaced(GROUP, raftGroup)).orThrow();
+    }
+
+    private Optional<Doubt> doubt(VolumeId id) {
+        return Doubt.of(site.volume(id));
+    }
+
+    private MetaCommand acceptance(VolumeId id) {
+        return new DoubtCommand.Accept(
+                id, doubt(id).orElseThrow().markedIn(), site.nowMs, new UUID(3, id.value()));
+    }
+
+    private void accept(VolumeId id) {
+        site.log(acceptance(id)).orThrow();
+    }
+
+    /** As the placement groups are told. */
+    private List<Epoch> writers(VolumeId id) {
+        var opening =
+                (SlotOrder.OpenWhole) VolumeOrders.joining(site.volume(id), access(id), GROUP, 1);
+        return ((GroupOrder.Admit) opening.orders().get(opening.orders().size() - 1)).readWrite();
+    }
+
+    private VolumeAccess access(VolumeId id) {
+        return site.image().accessTo(id);
+    }
+
+    private boolean isPaused(long schedule) {
+        return new BackupPlan(
+                        site.backups(),
+                        site.image(),
+                        null,
+                        RecoveryHold.of(site.state),
+                        ClusterLevel.NEWEST)
+                .pause(site.backups().schedules().get(schedule))
+                .isPresent();
+    }
+
+    private MetaCommand export(Attachment.Mode mode) {
+        return new AccessCommand.SetExport(
+                new Export(db, "gw1", mode, 0, Optional.empty(), Optional.empty()),
+                false,
+                0,
+                List.of());
+    }
+
+    @Test
+    void anAttachmentOnlyReadsUntilTheVolumeIsAccepted() {
+        recover();
+        assertThat(site.attach(db)).isEqualTo(ErrorCode.OK);
+        site.settle();
+        assertThat(writers(db)).isEmpty();
+
+        accept(db);
+
+        assertThat(access(db).admitted()).as("the groups are told again").isFalse();
+        assertThat(writers(db)).hasSize(1);
+    }
+
+    @Test
+    void aLateAcceptanceDoesNotCoverTheNextRecovery() {
+        recover();
+        MetaCommand late = acceptance(db);
+        recover();
+
+        assertThat(site.log(late).code()).isEqualTo(ErrorCode.CONFLICT);
+        assertThat(doubt(db)).isPresent();
+    }
+
+    @Test
+    void onlyReadersGetAnExportOrAHostOrder() {
+        recover();
+        MetaCommand forHost =
+                MetaFixtures.orderHost(db, "nqn.host", Attachment.Mode.READ_WRITE, true, "gw1");
+
+        DoubtChanges.requireNoWriter(export(Attachment.Mode.READ_ONLY), site.state);
+        for (MetaCommand order :
+                List.of(
+                        export(Attachment.Mode.READ_WRITE),
+                        export(Attachment.Mode.SHARED),
+                        forHost)) {
+            assertThatThrownBy(() -> DoubtChanges.requireNoWriter(order, site.state))
+                    .isInstanceOfSatisfying(
+                            MirachException.class,
+                            e -> assertThat(e.remedy()).endsWith("mirach volume accept db"));
+        }
+    }
+
+    @Test
+    void aRepairEndsWithItsExportAndIsNotInherited() {
+        site.log(new NodeCommand.AddGateway(new Gateway("gw1", "host", List.of(), List.of())))
+                .orThrow();
+        recover();
+        MetaCommand repair =
+                new AllOf(
+                        List.of(
+                                new DoubtCommand.Repair(db, "gw1"),
+                                export(Attachment.Mode.READ_WRITE)));
+        DoubtChanges.requireNoWriter(repair, site.state);
+        site.log(repair).orThrow();
+        assertThat(site.attach(db)).isEqualTo(ErrorCode.OK);
+        site.settle();
+        assertThat(writers(db)).hasSize(1);
+
+        VolumeId clone =
+                new VolumeId(
+                        site.log(
+                                        new VolumeCommand.CloneHead(
+                                                db,
+                                                Optional.empty(),
+                                                "clone",
+                                                Optional.empty(),
+                                                0,
+                                                Optional.empty()))
+                                .orThrow()
+                                .id());
+        site.settle();
+        assertThat(doubt(clone).orElseThrow().writer()).isEmpty();
+
+        site.log(new AccessCommand.RemoveExport(db, "gw1")).orThrow();
+        assertThat(access(db).admitted()).isFalse();
+        assertThat(writers(db)).isEmpty();
+    }
+
+    @Test
+    void backupsWaitForAllMembersAndThenLeaveTheOldChainsAlone() {
+        VolumeId log = site.create("log");
+        long schedule = site.schedule(BackupSite.RULES, db, log);
+        site.backUp(schedule);
+        List<UUID> old = site.backups().schedules().get(schedule).chains();
+        recover();
+        assertThat(isPaused(schedule)).isTrue();
+
+        accept(db);
+        assertThat(isPaused(schedule)).isTrue();
+        accept(log);
+        assertThat(isPaused(schedule)).isFalse();
+        for (int minute = 0; minute < 6; minute++) {
+            site.backUp(schedule);
+        }
+
+        assertThat(site.backups().chains()).hasSize(4);
+        assertThat(old)
+                .map(site.backups()::chain)
+                .allSatisfy(
+                        chain -> {
+                            assertThat(chain.phase()).isEqualTo(Chain.Phase.ENDED);
+                            assertThat(chain.kept()).hasSize(1);
+                        });
+    }
+
+    @Test
+    void aStandbyIsClearedByItsWorkerAndNotByAPerson() {
+        List<Backup> set = site.backUp(site.schedule(BackupSite.RULES, db));
+        long standby = site.follow(true, set, Optional.empty()).id();
+        VolumeId copy = site.backups().follower(standby).volumes().get(0);
+        site.apply(standby, set);
+        recover();
+        assertThat(site.log(acceptance(copy)).code()).isEqualTo(ErrorCode.CONFLICT);
+
+        var applied = site.fill(standby, set);
+        assertThat(writers(copy)).hasSize(1);
+        site.report(applied).orThrow();
+        site.settle();
+
+        assertThat(doubt(copy)).isEmpty();
+    }
+
+    @Test
+    void aStandbyThatIsStoppedBeforeItsRepairKeepsItsMark() {
+        List<Backup> set = site.backUp(site.schedule(BackupSite.RULES, db));
+        long standby = site.follow(true, set, Optional.empty()).id();
+        VolumeId copy = site.backups().follower(standby).volumes().get(0);
+        site.apply(standby, set);
+        recover();
+        site.fill(standby, set);
+
+        site.change(new BackupChange.StopStandby(standby));
+        site.settle();
+
+        assertThat(site.backups().followerOf(copy)).isEmpty();
+        assertThat(doubt(copy).orElseThrow().writer()).isEmpty();
+    }
+
+    /** The recovery itself marks nothing here, as below level 7. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void stoppingASuspendedStandbyOrRestoreMarksItsVolume(boolean standby) {
+        List<Backup> set = site.backUp(site.schedule(BackupSite.RULES, db));
+        long id = site.follow(standby, set, Optional.empty()).id();
+        VolumeId copy = site.backups().follower(id).volumes().get(0);
+        site.fill(id, set);
+        site.recoverMeta();
+        site.log(new RecoveryCommand.StockTaken()).orThrow();
+        ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+        try {
+            FollowerAdmin admin = admin(thread);
+            if (standby) {
+                admin.standbys().stopStandby(id);
+            } else {
+                admin.cancelRestore(copy.value());
+            }
+        } finally {
+            thread.shutdownNow();
+        }
+
+        assertThat(site.backups().followerOf(copy)).isEmpty();
+        assertThat(doubt(copy).map(Doubt::cause)).contains(Doubt.Cause.HALF_RESTORED);
+    }
+
+    private FollowerAdmin admin(ScheduledExecutorService thread) {
+        AtomicReference<DirectMetaLog> log = new AtomicReference<>();
+        MetaGroup meta = new MetaGroup(() -> Optional.of(log.get()), null);
+        meta.reached(site.state, 0);
+        log.set(
+                new DirectMetaLog(
+                        site.state,
+                        state -> {
+                            meta.reached(state, 0);
+                            site.become(state);
+                        }));
+        ClusterMap map = new ClusterMap(site.image(), thread);
+        ClusterClock clock = AgreedClocks.following(() -> Instant.ofEpochMilli(site.nowMs));
+        MetaLeader leader =
+                new MetaLeader(
+                                map,
+                                meta,
+                                new NodeObservations(() -> 0, () -> 3),
+                                null,
+                                null,
+                                clock,
+                                null)
+                        .as(Caller.anyone(""), "POST");
+        return new FollowerAdmin(
+                new BackupDesk(leader, new Dispatch(meta, map, clock)),
+                pool -> MetaFixtures.slots(),
+                project -> Optional.empty());
+    }
+
+    @Test
+    void aFailbackTakesTheVolumesOfASuspendedStandby() {
+        List<Backup> set = site.backUp(site.schedule(BackupSite.RULES, db));
+        long standby = site.follow(true, set, Optional.empty()).id();
+        VolumeId copy = site.backups().follower(standby).volumes().get(0);
+        site.fill(standby, set);
+        site.recoverMeta();
+        site.log(new DoubtCommand.TakeStockAndMark()).orThrow();
+        site.change(new BackupChange.StopStandby(standby));
+        assertThat(doubt(copy)).isPresent();
+
+        site.apply(site.follow(true, set, Optional.of(copy)).id(), set);
+
+        assertThat(doubt(copy)).isEmpty();
+        assertThat(doubt(db)).isPresent();
+    }
+}
