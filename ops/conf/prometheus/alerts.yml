@@ -146,7 +146,7 @@ groups:
           remedy: 'mirach top --sort p99'
 
       - alert: MirachBackupsBehind
-        expr: max by (job) (mirach_health_problems{code=~"NO_BACKUP_WORKER|BACKUP_FAILING|BACKUP_LATE|BACKUPS_PAUSED"}) > 0
+        expr: max by (job) (mirach_health_problems{code=~"NO_BACKUP_WORKER|BACKUP_FAILING|BACKUP_LATE|BACKUP_UNSCHEDULED|BACKUPS_PAUSED"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

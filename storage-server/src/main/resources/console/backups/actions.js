@@ -116,12 +116,16 @@ const restore = ({ id, store, volume }) =>
       title: `Restore ${volume} from ${store}`,
       verb: "Restore",
       about: "Creates a new volume, which can be used when it is complete. No other volume changes.",
-      fields: [NAME_FIELD, { name: "number", title: "Backup", choices, initial: choices[0]?.[0] }],
-      plan: ({ name, number }) => ({
+      fields: [
+        NAME_FIELD,
+        { name: "number", title: "Backup", choices, initial: choices[0]?.[0] },
+        { name: "alone", title: "Allow another instant than the rest of its consistency group", kind: "box" },
+      ],
+      plan: ({ name, number, alone }) => ({
         orders: [
           order(
-            mirach("backup restore", [`${store}/${id}`, name], { number }),
-            post(v1`/restores`, { store, source: id, number: Number(number), name }),
+            mirach("backup restore", [`${store}/${id}`, name], { number, alone: !!alone }),
+            post(v1`/restores`, { store, source: id, number: Number(number), name, alone: !!alone }),
           ),
         ],
         done: `Started restoring ${name}`,

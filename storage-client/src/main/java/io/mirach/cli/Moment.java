@@ -60,7 +60,7 @@ public final class Moment {
      */
     public long pastMs(String option, String text) {
         Instant now = Instant.ofEpochMilli(clock.get().currentTimeMs());
-        if (!text.strip().matches("[0-9]{4}-.*")) {
+        if (!isDate(text)) {
             try {
                 return now.toEpochMilli() - TimeSpan.parse(option, text).toMillis();
             } catch (MirachException neither) {
@@ -95,7 +95,10 @@ public final class Moment {
         return utc.toInstant().toEpochMilli();
     }
 
-    private static OffsetDateTime parse(String option, String text, ZoneId unlessGiven) {
+    /** Whether {@link #pastMs} reads it as the same time in every command. */
+public static boolean isDate(String text) { return text.strip().matches("[0-9]{4}-.*"); }
+
+private static OffsetDateTime parse(String option, String text, ZoneId unlessGiven) {
         try {
             TemporalAccessor parts =
                     FORM.parseBest(

@@ -1,5 +1,6 @@
 package io.mirach.cli.backup;
 
+import java.time.Instant;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
@@ -103,6 +104,9 @@ final class BackupRestoreCommand extends ChangeCommand {
             description = "Allow a plaintext copy of a volume that was in an encrypted project.")
     boolean unencrypted;
 
+@Option(names = "--alone", description = "Allow another instant than the other volumes of its consistency group have.")
+boolean alone;
+
     @Option(
             names = "--all",
             description = "Restore all volumes under their own names. Safe to retry.")
@@ -202,6 +206,7 @@ final class BackupRestoreCommand extends ChangeCommand {
                 requireNotRenamed(backup.id().chain());
             }
             warn(chosen.view());
+requireInstant(backup);
             String what =
                     "backup %s of %s to %s, %s%s"
                             .formatted(
@@ -227,7 +232,13 @@ final class BackupRestoreCommand extends ChangeCommand {
         }
     }
 
-    /** The cluster knows of renames that have not reached the store. */
+    /** Nothing remembers the instant of the group's other files, so each command must name it. */
+private void requireInstant(Backup backup) {
+if (!backup.others().isEmpty() && !alone && at.filter(Moment::isDate).isEmpty()) {
+throw new MirachException(ErrorCode.CONFLICT, "volume " + backup.volume().name() + " belongs to a consistency group, whose volumes need one instant")
+.withRemedy("restore each with --at " + Instant.ofEpochMilli(backup.takenAtMs()) + "; if they are not used together, add --alone"); } }
+
+/** The cluster knows of renames that have not reached the store. */
     private void requireNotRenamed(UUID chosen) {
         for (ChainView chain : new BackupClient(api.client()).chains()) {
             if (chain.id().equals(chosen) && !source().means(chain)) {
@@ -244,7 +255,7 @@ final class BackupRestoreCommand extends ChangeCommand {
         return Arguments.checked(
                 () ->
                         new BackupRestoreRequest(
-                                store(), volume, atMs, number, name, project, pool, unencrypted));
+                                store(), volume, atMs, number, name, project, pool, unencrypted, alone));
     }
 
     @Override
@@ -270,8 +281,7 @@ final class BackupRestoreCommand extends ChangeCommand {
                 Optional.of(backup.number()),
                 Optional.of(volume),
                 project,
-                pool,
-                unencrypted);
+                pool, unencrypted, alone);
     }
 
     private void warn(ChoiceView choice) {
@@ -358,17 +368,9 @@ final class BackupRestoreCommand extends ChangeCommand {
             throws InterruptedException {
         warn(planned);
         Map<String, RestoreView> ordered = new TreeMap<>(planned.earlier);
-        new TreeMap<>(planned.choices)
-                .forEach(
-                        (volume, choice) ->
-                                planned.attempt(
-                                        volume,
-                                        () ->
-                                                ordered.computeIfAbsent(
-                                                        volume,
-                                                        its ->
-                                                                client.restore(
-                                                                        exactly(volume, choice)))));
+        for (var each : planned.newestFirst()) {
+BackupRestoreRequest request = exactly(each.getKey(), each.getValue());
+planned.attempt(each.getKey(), () -> ordered.computeIfAbsent(each.getKey(), its -> client.restore(request))); }
         for (RestoreView restore : ordered.values()) {
             try {
                 finish(client, restore, out);

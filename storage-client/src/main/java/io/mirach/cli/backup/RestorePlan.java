@@ -1,5 +1,6 @@
 package io.mirach.cli.backup;
 
+import java.util.Comparator;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.backup.BackupClient;
@@ -147,7 +148,11 @@ final class RestorePlan {
                         .isPresent();
     }
 
-    /** One volume that fails does not hold up the others. */
+    /** In this order, the cluster refuses a group's former member rather than its present ones. */
+List<Map.Entry<String, ChoiceView>> newestFirst() {
+return choices.entrySet().stream().map(Map.Entry::copyOf).sorted(Comparator.comparingLong(each -> -each.getValue().takenAtMs())).toList(); }
+
+/** One volume that fails does not hold up the others. */
     void attempt(String volume, Runnable work) {
         try {
             work.run();
@@ -366,7 +371,7 @@ final class RestorePlan {
                                         || earlier.containsKey(other.volume())
                                         || other.takenAtMs() < choice.takenAtMs()) {
                                     warnings.add(
-                                            "%s was backed up together with %s, but they are restored to different instants"
+                                            "%s was backed up together with %s, but their backups are of different instants"
                                                     .formatted(name, other.volume()));
                                 }
                             }

@@ -161,7 +161,7 @@ class RestoreCommandTest extends CliOnFakeServer {
         assertThat(restoreAll().exitCode()).isZero();
         assertThat(ordered())
                 .map(request -> request.contains("\"number\":1"))
-                .containsExactly(true, true, false);
+                .containsExactly(false, true, true);
     }
 
     /** A chain whose record is of the time 10000. */

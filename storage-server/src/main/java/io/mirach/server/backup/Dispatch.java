@@ -41,7 +41,8 @@ public final class Dispatch {
     private static final long DELETED_EVERY_MS = 10_000;
 
     private final AtomicLong policiesAtMs = new AtomicLong();
-    private final AtomicLong deletedAtMs = new AtomicLong();
+    private final AtomicLong lapsesAtMs = new AtomicLong();
+private final AtomicLong deletedAtMs = new AtomicLong();
     private final Shortlist shortlist = new Shortlist();
     private final MetaGroup meta;
     private final ClusterMap map;
@@ -95,7 +96,7 @@ public final class Dispatch {
 
     /** New jobs for a worker that was heard. */
     public CompletableFuture<List<WorkView.Given>> jobs(String worker) {
-        return CompletableFuture.allOf(applyPolicies(), expireDeleted())
+        return CompletableFuture.allOf(endLapses(), applyPolicies(), expireDeleted())
                 .thenCombine(planned(worker), (applied, jobs) -> jobs);
     }
 
@@ -106,10 +107,13 @@ public final class Dispatch {
 
     private CompletableFuture<?> expireDeleted() {
         AgreedTime time = clock.time();
-        Optional<BackupChange> change =
-                takesTurn(deletedAtMs, DELETED_EVERY_MS, time.nowMs())
-                        ? new RetentionClock(meta.state(), time).expiryOfDeleted()
-                        : Optional.empty();
+        return propose(takesTurn(deletedAtMs, DELETED_EVERY_MS, time.nowMs()) ? new RetentionClock(meta.state(), time).expiryOfDeleted() : Optional.empty()); }
+
+private CompletableFuture<?> endLapses() {
+AgreedTime time = clock.time();
+return propose(takesTurn(lapsesAtMs, POLICIES_EVERY_MS, time.toSchedule()) ? new RetentionClock(meta.state(), time).endOfLapses(Scheduler::randomId) : Optional.empty()); }
+
+private CompletableFuture<?> propose(Optional<BackupChange> change) {
         return change.isEmpty()
                 ? CompletableFuture.completedFuture(change)
                 : meta.propose(new BackupCommand(change.get())).thenRun(workers()::tell);

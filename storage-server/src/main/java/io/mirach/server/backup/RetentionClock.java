@@ -1,5 +1,8 @@
 package io.mirach.server.backup;
 
+import io.mirach.server.metadata.backup.Lapses;
+import java.util.UUID;
+import java.util.function.Supplier;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.RetentionGrace;
@@ -47,7 +50,13 @@ public record RetentionClock(MetaState state, AgreedTime time) {
                 .map(due -> new BackupChange.ExpireDeleted(due, time.nowMs()));
     }
 
-    /** Whether the policies may change its schedules now. New ones put no backup at risk. */
+    /** What to log for the schedules that can continue. */
+public Optional<BackupChange> endOfLapses(Supplier<UUID> seed) {
+return state.image().filter(any -> !state.backups().lapses().isEmpty())
+.map(image -> new Lapses(state.backups(), image).due()).filter(due -> !due.isEmpty())
+.map(due -> new BackupChange.EndLapses(due, time.toSchedule(), seed.get(), new RuleChange(time.passedMs(), time.latestMs()))); }
+
+/** Whether the policies may change its schedules now. New ones put no backup at risk. */
     public boolean mayCatchUp(VolumeId volume) {
         return keepsPromises()
                 || time.expires()

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import io.mirach.server.metadata.backup.Lapse;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.server.metadata.backup.Backups;
@@ -16,7 +17,7 @@ import java.util.Optional;
  * <pre>
  * backup-next-id  backup-store/NAME  backup-key/NAME  backup-chain/ID
  * backup-schedule/ID  backup-follower/ID  backup-erasure/ID
- * backup-policy/NAME (level 5)
+ * backup-policy/NAME (level 5)  backup-lapse/VOLUME-STORE (level 7)
  * </pre>
  */
 final class BackupRecords {
@@ -28,6 +29,7 @@ final class BackupRecords {
     private static final String SCHEDULE = "backup-schedule";
     private static final String FOLLOWER = "backup-follower";
     private static final String ERASURE = "backup-erasure";
+private static final String LAPSE = "backup-lapse";
 
     private BackupRecords() {}
 
@@ -42,6 +44,7 @@ final class BackupRecords {
         changes.between(SCHEDULE, from.schedules(), to.schedules());
         changes.between(FOLLOWER, from.followers(), to.followers());
         changes.between(ERASURE, from.erasures(), to.erasures());
+changes.between(LAPSE, from.lapses(), to.lapses());
     }
 
     /** Empty if the record is of another kind. */
@@ -55,7 +58,8 @@ final class BackupRecords {
             case SCHEDULE -> Optional.of(all.with(MetaRecords.read(value, Schedule.class)));
             case FOLLOWER -> Optional.of(all.with(MetaRecords.read(value, Follower.class)));
             case ERASURE -> Optional.of(all.with(MetaRecords.read(value, Erasure.class)));
-            default -> Optional.empty();
+            case LAPSE -> Optional.of(all.with(MetaRecords.read(value, Lapse.class)));
+default -> Optional.empty();
         };
     }
 }

@@ -26,7 +26,7 @@ class BackupModelTest {
                         "promote lossless=",
                         "fail back=",
                         "retire key version=",
-                        "revert=",
+                        "revert=", "continue after trash=", "restore second of group=",
                         "expire deleted=")
                 .doesNotContainPattern("=[01]\\b");
     }

@@ -82,7 +82,10 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
             description = "Which volume's backup, if the claim has had several.")
     Optional<String> volume = Optional.empty();
 
-    @Mixin ClaimOptions options;
+    @Option(names = "--alone", description = "Allow another instant than the other volumes of its consistency group have.")
+boolean alone;
+
+@Mixin ClaimOptions options;
 
     @Option(
             names = "--project",
@@ -181,8 +184,7 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
                 Optional.of(backup.number()),
                 Optional.of(name),
                 project,
-                pool,
-                false);
+                pool, false, alone);
     }
 
     private void warn(String text) {

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param pool of the new volume; else as in the backup
  * @param unencrypted whether a backup of an encrypted volume may go into a project that is not
  *     encrypted
+ * @param alone whether other volumes of its consistency group may have been restored to another instant
  */
 public record BackupRestoreRequest(
         String store,
@@ -25,10 +26,11 @@ public record BackupRestoreRequest(
         Optional<String> name,
         Optional<String> project,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean unencrypted) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean unencrypted, @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean alone) {
     public BackupRestoreRequest {
         unencrypted = Objects.requireNonNullElse(unencrypted, false);
-        VolumeName.check(store);
+        alone = Objects.requireNonNullElse(alone, false);
+VolumeName.check(store);
         VolumeName.check(source);
         name.ifPresent(VolumeName::check);
         project.ifPresent(VolumeName::check);
@@ -47,6 +49,6 @@ public record BackupRestoreRequest(
             Optional<Long> number,
             Optional<String> name,
             Optional<String> project) {
-        this(store, source, atMs, number, name, project, Optional.empty(), false);
+        this(store, source, atMs, number, name, project, Optional.empty(), false, false);
     }
 }

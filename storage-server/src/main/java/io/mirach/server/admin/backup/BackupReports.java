@@ -61,7 +61,7 @@ public final class BackupReports {
     /** Whether there is work, and nobody to do it. */
     public boolean lacksWorker() {
         return (!backups.schedules().isEmpty()
-                        || !backups.policies().isEmpty()
+                        || !backups.policies().isEmpty() || new LapseReports(plan).anyWaits()
                         || backups.followers().values().stream()
                                 .anyMatch(each -> each.phase() == Follower.Phase.FOLLOWING))
                 && workers.areMissing();
@@ -270,7 +270,10 @@ public final class BackupReports {
         return tenant.isPresent() ? List.of() : new PolicyReports(plan, workers).all();
     }
 
-    public Stream<UnprotectedView> unprotected() {
+    /** Why volumes that should have a schedule have none. */
+public List<Problem> unscheduled() { return tenant.isPresent() ? List.of() : new LapseReports(plan).problems(); }
+
+public Stream<UnprotectedView> unprotected() {
         PolicyReports policies = new PolicyReports(plan, workers);
         return ownVolumes()
                 .filter(

@@ -1,5 +1,7 @@
 package io.mirach.server.admin.backup;
 
+import io.mirach.model.ClusterLevel;
+import io.mirach.server.metadata.backup.GroupInstant;
 import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.work.Chosen;
@@ -58,20 +60,16 @@ public final class FollowerAdmin {
                 backup.id().chain().toString().equals(request.source())
                         ? backup.volume().name()
                         : request.source();
-        Follower follower =
-                follow(
-                        request.store(),
-                        false,
-                        List.of(
-                                target(
-                                        backup,
-                                        Optional.empty(),
-                                        request.name().orElse(name),
-                                        tenant.or(request::project),
-                                        request.pool(),
-                                        request.unencrypted())));
-        return desk.reports().restore(follower).with(choosing.shown(chosen));
-    }
+        BackupChange.Target target = target(backup, Optional.empty(), request.name().orElse(name), tenant.or(request::project), request.pool(), request.unencrypted());
+var restore = new BackupChange.Follow(request.store(), false, List.of(target), desk.time().nowMs());
+long id = desk.change(request.alone() ? restore : inStep(restore, tenant));
+return desk.reports().restore(desk.backups().follower(id)).with(choosing.shown(chosen)); }
+
+/** Below level 7 only the leader checks, so concurrent requests can slip through. */
+private BackupChange inStep(BackupChange.Follow restore, Optional<String> tenant) {
+if (desk.leader().level().inForce() >= ClusterLevel.SAFE_DEFAULTS) { return new BackupChange.RestoreInStep(restore, tenant); }
+new GroupInstant(desk.backups(), desk.leader().wholeImage(), tenant).require(restore.targets().get(0).backup());
+return restore; }
 
     public void cancelRestore(long volume) {
         Follower restore = desk.reports().restoring(volume);
@@ -139,7 +137,7 @@ public final class FollowerAdmin {
         return pool;
     }
 
-    Follower follow(String store, boolean standby, List<BackupChange.Target> targets) {
+    Follower follow(String store, List<BackupChange.Target> targets) {
         // A volume that fails back may just take a snapshot for its own chain.
         List<VolumeId> existing =
                 targets.stream().flatMap(target -> target.existing().stream()).toList();
@@ -151,7 +149,7 @@ public final class FollowerAdmin {
                         any ->
                                 desk.change(
                                         new BackupChange.Follow(
-                                                store, standby, targets, desk.time().nowMs())));
+                                                store, true, targets, desk.time().nowMs())));
         return desk.backups().follower(id);
     }
 }

@@ -58,7 +58,7 @@ public final class StandbyAdmin {
                             "two of the source's volumes would overwrite the same volume")
                     .withRemedy("create new volumes with --prefix, without --fail-back");
         }
-        Follower follower = followers.follow(store.name(), true, targets);
+        Follower follower = followers.follow(store.name(), targets);
         StandbyOpening.track(desk, follower);
         return desk.reports().standby(follower).with(set.stream().map(Chosen::view).toList());
     }

@@ -35,6 +35,7 @@ public record Backups(
         TreePMap<Long, Schedule> schedules,
         TreePMap<Long, Follower> followers,
         TreePMap<Long, Erasure> erasures,
+ TreePMap<String, Lapse> lapses,
         Index index) {
 
     public static final Backups NONE =
@@ -47,7 +48,7 @@ public record Backups(
                     TreePMap.empty(),
                     TreePMap.empty(),
                     TreePMap.empty(),
-                    new Index(TreePMap.empty(), TreePMap.empty(), TreePMap.empty()));
+                    TreePMap.empty(), new Index(TreePMap.empty(), TreePMap.empty(), TreePMap.empty()));
 
     /**
      * @param chains of a volume
@@ -135,7 +136,10 @@ public record Backups(
         return chainsOf(volume).stream().flatMap(chain -> scheduleOf(chain.id()).stream()).toList();
     }
 
-    public Optional<Follower> followerOf(VolumeId volume) {
+    public Optional<Lapse> lapse(VolumeId volume, String store) {
+return Optional.ofNullable(lapses.get(Lapse.keyOf(volume, store))); }
+
+public Optional<Follower> followerOf(VolumeId volume) {
         return Optional.ofNullable(index.followers.get(volume)).map(followers::get);
     }
 
@@ -165,7 +169,7 @@ public record Backups(
 
     public Backups withNextId(long next) {
         return new Backups(
-                next, policies, stores, keys, chains, schedules, followers, erasures, index);
+                next, policies, stores, keys, chains, schedules, followers, erasures, lapses, index);
     }
 
     public Backups with(BackupStore store) {
@@ -174,7 +178,7 @@ public record Backups(
 
     Backups withStores(TreePMap<String, BackupStore> next) {
         return new Backups(
-                nextId, policies, next, keys, chains, schedules, followers, erasures, index);
+                nextId, policies, next, keys, chains, schedules, followers, erasures, lapses, index);
     }
 
     public Backups with(BackupPolicy policy) {
@@ -183,7 +187,7 @@ public record Backups(
 
     Backups withPolicies(TreePMap<String, BackupPolicy> next) {
         return new Backups(
-                nextId, next, stores, keys, chains, schedules, followers, erasures, index);
+                nextId, next, stores, keys, chains, schedules, followers, erasures, lapses, index);
     }
 
     public Backups with(WrappingKey key) {
@@ -192,7 +196,7 @@ public record Backups(
 
     Backups withKeys(TreePMap<String, WrappingKey> next) {
         return new Backups(
-                nextId, policies, stores, next, chains, schedules, followers, erasures, index);
+                nextId, policies, stores, next, chains, schedules, followers, erasures, lapses, index);
     }
 
     public Backups with(Erasure erasure) {
@@ -204,11 +208,17 @@ public record Backups(
                 chains,
                 schedules,
                 followers,
-                erasures.plus(erasure.id(), erasure),
-                index);
+                erasures.plus(erasure.id(), erasure), lapses, index);
     }
 
-    public Backups with(Chain chain) {
+    public Backups with(Lapse lapse) { return withLapses(lapses.plus(lapse.key(), lapse)); }
+
+Backups without(Lapse lapse) { return withLapses(lapses.minus(lapse.key())); }
+
+private Backups withLapses(TreePMap<String, Lapse> next) {
+return new Backups(nextId, policies, stores, keys, chains, schedules, followers, erasures, next, index); }
+
+public Backups with(Chain chain) {
         return withChains(
                 chains.plus(chain.id(), chain), chain.volume(), own -> own.plus(chain.id()));
     }
@@ -228,8 +238,7 @@ public record Backups(
                 next,
                 schedules,
                 followers,
-                erasures,
-                new Index(
+                erasures, lapses, new Index(
                         own.isEmpty() ? index.chains.minus(volume) : index.chains.plus(volume, own),
                         index.schedules,
                         index.followers));
@@ -251,8 +260,7 @@ public record Backups(
                 chains,
                 schedule.chains().isEmpty() ? schedules.minus(id) : schedules.plus(id, schedule),
                 followers,
-                erasures,
-                new Index(index.chains, byChain, index.followers));
+                erasures, lapses, new Index(index.chains, byChain, index.followers));
     }
 
     public Backups with(Follower follower) {
@@ -272,8 +280,7 @@ public record Backups(
                 chains,
                 schedules,
                 followers.plus(follower.id(), follower),
-                erasures,
-                new Index(index.chains, index.schedules, byVolume));
+                erasures, lapses, new Index(index.chains, index.schedules, byVolume));
     }
 
     Backups without(Follower follower) {
@@ -285,7 +292,6 @@ public record Backups(
                 chains,
                 schedules,
                 followers.minus(follower.id()),
-                erasures,
-                with(follower.in(Follower.Phase.OVER)).index);
+                erasures, lapses, with(follower.in(Follower.Phase.OVER)).index);
     }
 }

@@ -152,6 +152,9 @@ public final class Coverage {
 
     /** What an administrator must fix before a volume's policies can schedule it in that store. */
     public Optional<Problem> obstacle(Volume volume, String store) {
+return obstacle(volume, store, Objects.requireNonNull(wanted(volume).get(store)).rules()); }
+
+Optional<Problem> obstacle(Volume volume, String store, List<BackupRule> rules) {
         List<WrappingKey> own = volumeKeys.getOrDefault(volume.id(), List.of());
         if (own.stream().noneMatch(key -> key.serves(volume))) {
             // Else its data would return to the store, under the project's key.
@@ -167,7 +170,7 @@ public final class Coverage {
                         "mirach key create --project " + volume.project());
             }
         }
-        List<BackupRule> rules = Objects.requireNonNull(wanted(volume).get(store)).rules();
+        
         return refusal(() -> ScheduleChanges.requireFit(backups.store(store), rules));
     }
 

@@ -90,7 +90,7 @@ class FailBackTest {
                         false);
         overtaking.add(new BackupChange.Begin(schedule, NOW_MS, SEED));
 
-        Follower standby = admin.follow("paris", true, List.of(target));
+        Follower standby = admin.follow("paris", List.of(target));
 
         assertThat(standby.volumes()).containsExactly(VOLUME);
         assertThat(volume().snapshotBeingTaken().map(Snapshot::name).orElseThrow())

@@ -426,7 +426,7 @@ public final class FailoverStories {
                                             Optional.of(name),
                                             Optional.empty(),
                                             Optional.empty(),
-                                            false))
+                                            false, false))
                             .id();
             stage.world.pause(70 * World.SECOND);
             assertThat(west.reports().restore(id).state()).isEqualTo(RestoreView.State.DONE);

@@ -142,9 +142,8 @@ final class Orders {
                             Optional.of(backup.number()),
                             Optional.of(name),
                             Optional.empty(),
-                            Optional.empty(),
-                            false));
-        } catch (MirachException e) {
+                            Optional.empty(), false, true));
+} catch (MirachException e) {
             if (Set.of(ErrorCode.BACKUP_DAMAGED, ErrorCode.NO_SUCH_BACKUP).contains(e.code())
                     && numbers(api.backups(backup.chain())).contains(backup.number())) {
                 throw new ChaosException(backup + " is listed, but cannot be restored: " + e, e);

@@ -204,10 +204,7 @@ final class BackedUpVolume {
                         volume,
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(name),
-                        Optional.empty(),
-                        Optional.empty(),
-                        false);
+                        Optional.of(name), Optional.empty(), Optional.empty(), false, false);
         await(
                 "the restore of " + name,
                 () ->
