@@ -35,7 +35,7 @@ make_site() { # PACKAGES
 
     # The layer that all hosts have on top of Debian.
     local units=site/etc/systemd/system rule
-    mkdir -p site/{root,media/safe,etc/{udev/rules.d,ssl/certs/java}} $units{.conf.d,/systemd-udev-trigger.service.d}
+    mkdir -p site/{root,etc/{udev/rules.d,ssl/certs/java}} $units{.conf.d,/systemd-udev-trigger.service.d}
     cp "$1"/mirach-*.deb site/root
     printf '%s\n' '127.0.0.1 localhost' '10.0.0.254 s3.example.org smtp.example.org' >site/etc/hosts
     : >site/etc/resolv.conf

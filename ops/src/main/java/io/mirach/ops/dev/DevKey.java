@@ -97,7 +97,7 @@ final class DevKey {
                                                                 HexFormat.of()
                                                                         .formatHex(
                                                                                 files.unwrap(
-                                                                                        sample))))));
+                                                                                        sample)), Optional.empty()))));
         return Optional.of(name);
     }
 

@@ -56,25 +56,8 @@ public final class RecoveryKeyFolder {
         try {
             Path real = directory.toRealPath();
             host.requireMounted(real);
-            if (Set.of("tmpfs", "ramfs", "devtmpfs").contains(Files.getFileStore(real).type())) {
-                throw unfit(real + " is in memory, and a reboot would erase the recovery key");
-            }
-            for (String system : List.of("/", LuksDisk.KEYS)) {
-                if (Underlay.shareDisk(real, host.file(system))) {
-                    throw unfit(
-                            real
-                                    + " is on the system disk, whose loss the recovery key must outlast");
-                }
-            }
-            List<Path> disks = new ArrayList<>(dataDisks);
-            disks.addAll(new PreparedDevices(host).inUse());
-            disks.addAll(new ServiceConfig(host).dataDirs());
-            for (Path disk : disks) {
-                // A mistyped device is the business of the disks' own checks.
-                if (Files.exists(NodeHost.parent(disk)) && Underlay.shareDisk(real, disk)) {
-                    throw unfit(real + " is on the same disk as " + disk + ", which holds data");
-                }
-            }
+Optional<String> objection = OutsideDisk.objection(host, real, dataDisks);
+if (objection.isPresent()) { throw unfit(objection.get()); }
             return new RecoveryKeyFolder(host, real);
         } catch (IOException e) {
             throw DiskPreparation.cannot("check " + directory, e);

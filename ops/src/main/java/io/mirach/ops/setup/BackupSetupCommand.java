@@ -66,6 +66,9 @@ final class BackupSetupCommand implements Callable<Integer> {
             description = "The project that the key is for. Default: ${DEFAULT-VALUE}.")
     String project = VolumeLabels.DEFAULT_PROJECT;
 
+@Option(names = "--trial", description = "Accept a store or a key's copy that would be lost with this machine.")
+boolean trial;
+
     @Override
     public Integer call() throws InterruptedException {
         Machine machine = Machine.of(spec);
@@ -74,7 +77,7 @@ final class BackupSetupCommand implements Callable<Integer> {
 
     private void setUp(Machine machine) throws IOException, InterruptedException {
         Service service = new Service(machine, "backup");
-        StoreAccess access = StoreAccess.of(service, address);
+        StoreAccess access = StoreAccess.of(service, address, trial);
         WorkerSetup.warnIfHypervisor(machine);
         service.requireInstalled();
         AdminClient admin = new ClusterChoice(machine.context(), Optional.empty()).client();
@@ -90,7 +93,7 @@ final class BackupSetupCommand implements Callable<Integer> {
         WorkerSetup worker = new WorkerSetup(service, admin);
         List<String> addresses = new ArrayList<>(List.of(store.address()));
         stores.forEach(other -> addresses.add(other.address()));
-        KeyCopy keys = KeyCopy.check(machine, worker.keys(), keyCopy, addresses);
+        KeyCopy keys = KeyCopy.check(machine, worker.keys(), keyCopy, addresses, trial);
 
         worker.configure(access, store.name());
         keys.restoreMissing(backups.keys());

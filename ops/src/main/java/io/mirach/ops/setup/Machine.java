@@ -1,5 +1,8 @@
 package io.mirach.ops.setup;
 
+import io.mirach.ops.disk.OutsideDisk;
+import java.util.List;
+import java.util.Optional;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.Confirmation;
 import io.mirach.cli.ExitCode;
@@ -94,16 +97,13 @@ record Machine(NodeHost host, CliContext context, PrintWriter err) {
         }
     }
 
-    /** For a directory that must outlast this machine. Fails if its disk is not mounted. */
-    void warnIfLocal(Path real, String advice) throws IOException {
-        host.requireMounted(real);
-        if (Set.of("tmpfs", "ramfs").contains(Files.getFileStore(real).type())) {
-            tell("warning: " + real + " is in memory, and a reboot erases it; " + advice);
-        } else if (Files.getAttribute(real, "unix:dev")
-                .equals(Files.getAttribute(host.file("/etc"), "unix:dev"))) {
-            tell("warning: " + real + " is on this machine's system disk; " + advice);
-        }
-    }
+/** Fails unless the directory outlasts this machine. A trial needs only its disk mounted. */
+void requireLasting(Path real, boolean trial) throws IOException {
+host.requireMounted(real);
+Optional<String> objection = trial ? Optional.empty() : OutsideDisk.objection(host, real, List.of());
+if (objection.isPresent()) { throw new MirachException(ErrorCode.INVALID_ARGUMENT, objection.get())
+.withRemedy("name a directory on a removable or remote disk; for backups that you can afford to lose, add --trial"); }
+}
 
     /** Creates a directory that only the services' user may enter, unless it exists. */
     void makePrivate(Path directory) throws IOException, InterruptedException {

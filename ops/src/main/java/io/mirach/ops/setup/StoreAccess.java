@@ -41,7 +41,7 @@ record StoreAccess(Service worker, String address, String defaultName) {
             List.of("/home", "/root", "/run/user", "/tmp", "/var/tmp", "/dev");
 
     /** Fails with INVALID_ARGUMENT. */
-    static StoreAccess of(Service worker, String address) throws IOException {
+    static StoreAccess of(Service worker, String address, boolean trial) throws IOException {
         if (!address.startsWith("/")) {
             return new StoreAccess(
                     worker, address.replaceFirst("/+$", ""), S3Address.parse(address).bucket());
@@ -60,7 +60,7 @@ record StoreAccess(Service worker, String address, String defaultName) {
                     .withRemedy(
                             "use a directory below /mnt or /srv, without quotes, backslashes or percent signs in its path");
         }
-        worker.machine().warnIfLocal(real, "keep backups on another machine");
+        worker.machine().requireLasting(real, trial);
         return new StoreAccess(worker, real.toString(), String.valueOf(real.getFileName()));
     }
 

@@ -37,6 +37,8 @@ class BackupSetupTest {
     private WrappedKey sample;
     private Path original;
     private Path copy;
+// The temporary folder is the system disk of this machine.
+private boolean trial = true;
 
     @BeforeEach
     void makeKey() throws IOException {
@@ -50,11 +52,11 @@ class BackupSetupTest {
 
     private KeyCopy check(String directory, String... stores) throws IOException {
         return KeyCopy.check(
-                host.machine(), root.resolve("keys"), root.resolve(directory), List.of(stores));
+                host.machine(), root.resolve("keys"), root.resolve(directory), List.of(stores), trial);
     }
 
     private StoreAccess access(String address, Map<String, String> environment) throws IOException {
-        return StoreAccess.of(new Service(host.machine(environment), "backup"), address);
+        return StoreAccess.of(new Service(host.machine(environment), "backup"), address, trial);
     }
 
     @Test
@@ -91,15 +93,14 @@ class BackupSetupTest {
     }
 
     @Test
-    void aCopyInMemoryGetsAWarning() throws IOException {
-        check("/dev/shm", BUCKET);
-        assertThat(host.told.toString()).contains("/dev/shm is in memory");
+    void aCopyThatWouldBeLostWithThisMachineIsRefused() { trial = false;
+assertThatThrownBy(() -> check("/dev/shm", BUCKET)).hasMessageContaining("/dev/shm is in memory");
+assertThatThrownBy(() -> check("safe", BUCKET)).hasMessageMatching(".*safe is (on the system disk|in memory).*");
     }
 
     @Test
-    void aStoreThatWouldBeLostWithThisMachineGetsAWarning() throws IOException {
-        access(Files.createDirectory(root.resolve("nas")).toString(), Map.of());
-        assertThat(host.told.toString()).contains("warning: " + root.resolve("nas"));
+    void aStoreThatWouldBeLostWithThisMachineIsRefused() throws IOException { String nas = Files.createDirectory(root.resolve("nas")).toString(); trial = false;
+assertThatThrownBy(() -> access(nas, Map.of())).hasMessageMatching(".*nas is (on the system disk|in memory).*");
     }
 
     @ParameterizedTest

@@ -111,7 +111,13 @@ public final class KeyFiles implements KeyHolder {
         throw KeyBytes.wrongKey(fileOf(wrapped.key()) + " is the wrong key, or lacks a version");
     }
 
-    /** Whether this copy's newest version has wrapped it. */
+    /**
+ * Equal for every path to the file, also through links, containers and network mounts, and different for each copy. Empty if there is no such file.
+ */
+public Optional<String> identityOf(String key) {
+return call(() -> Files.exists(fileOf(key)) ? Optional.of(Files.getAttribute(fileOf(key), "unix:ino") + " " + Files.getAttribute(fileOf(key), "unix:ctime")) : Optional.empty()); }
+
+/** Whether this copy's newest version has wrapped it. */
     public boolean isByNewest(WrappedKey wrapped) {
         return call(() -> open(wrapped, newest(wrapped.key())).isPresent());
     }

@@ -1,5 +1,6 @@
 package io.mirach.backup.worker;
 
+import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.BackupSettings;
 import io.mirach.backup.chain.Catalog;
 import io.mirach.backup.chain.ChainRecords;
@@ -56,7 +57,10 @@ class Workshop implements AutoCloseable {
         return settings.keys();
     }
 
-    ObjectStore unchecked(String name, String address) {
+    /** Of the worker's own file of that key. */
+Optional<String> identityOf(String key) { return settings.holder(key) instanceof KeyFiles files ? files.identityOf(key) : Optional.empty(); }
+
+ObjectStore unchecked(String name, String address) {
         return stores.computeIfAbsent(
                 new Place(name, address), place -> settings.open(name, address));
     }

@@ -243,7 +243,7 @@ final class KeyCommands {
         protected List<AdminCall> requests() {
             return List.of(
                     BackupCalls.checkKey(
-                            KeyOptions.keyName(key), new KeyCheckRequest("THE SAMPLE, UNWRAPPED")));
+                            KeyOptions.keyName(key), new KeyCheckRequest("THE SAMPLE, UNWRAPPED", Optional.empty())));
         }
 
         /**
@@ -258,9 +258,9 @@ final class KeyCommands {
 
         private KeyCheckRequest unwrapSample(KeyView view) {
             WrappedKey sample = view.sample().orElseThrow();
-            byte[] plain = keys.holder(spec, key).unwrap(sample);
-            requireNewest(sample);
-            return new KeyCheckRequest(HexFormat.of().formatHex(plain));
+            KeyHolder holder = keys.holder(spec, key);
+byte[] plain = holder.unwrap(sample); requireNewest(sample);
+return new KeyCheckRequest(HexFormat.of().formatHex(plain), holder instanceof KeyFiles files ? files.identityOf(key) : Optional.empty());
         }
 
         @Override

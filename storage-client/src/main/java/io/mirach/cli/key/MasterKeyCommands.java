@@ -168,7 +168,7 @@ final class MasterKeyCommands {
     static final class Check extends OfKey {
         @Override
         AdminCall call(String key) {
-            return MasterKeyCalls.check(key, new KeyCheckRequest("THE SAMPLE, UNWRAPPED"));
+            return MasterKeyCalls.check(key, new KeyCheckRequest("THE SAMPLE, UNWRAPPED", Optional.empty()));
         }
 
         @Override
@@ -178,7 +178,7 @@ final class MasterKeyCommands {
                     MasterKeyCalls.check(
                             key.name(),
                             new KeyCheckRequest(
-                                    HexFormat.of().formatHex(service(spec).unwrap(key.sample())))));
+                                    HexFormat.of().formatHex(service(spec).unwrap(key.sample())), Optional.empty())));
         }
 
         @Override
@@ -220,10 +220,14 @@ final class MasterKeyCommands {
 
         @Override
         protected void change(AdminClient client, PrintWriter out) {
-            if (!existing) {
-                service(spec).rotate(find(client).name());
-            }
-            MasterKeyView key = send(client);
+            MasterKeyView before = find(client);
+if (!existing) {
+// A service that has lost a version would give its number to another key.
+service(spec).unwrap(before.sample());
+service(spec).rotate(before.name()); }
+MasterKeyView key = send(client);
+if (!existing && key.uncheckedVersion().equals(before.uncheckedVersion())) {
+throw new MirachException(ErrorCode.CONFLICT, "the nodes' key service does not have the new version yet").withRemedy("mirach master-key rotate " + key.name() + " --existing"); }
             out.println(
                     key.name()
                             + " has version "

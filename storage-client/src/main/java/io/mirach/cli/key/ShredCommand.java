@@ -46,6 +46,9 @@ abstract class ShredCommand extends ChangeCommand {
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     boolean yes;
 
+@Option(names = "--all-sites", description = "Also if other clusters have backups under these keys.")
+boolean allSites;
+
     abstract ErasureRequest order();
 
     /** Present if the project's master key is destroyed too. */
@@ -67,7 +70,7 @@ abstract class ShredCommand extends ChangeCommand {
 
         @Override
         ErasureRequest order() {
-            return new ErasureRequest(Optional.empty(), Optional.of(KeyOptions.name(volume)));
+            return new ErasureRequest(Optional.empty(), Optional.of(KeyOptions.name(volume)), allSites);
         }
     }
 
@@ -96,12 +99,12 @@ abstract class ShredCommand extends ChangeCommand {
             if (now && !volumes) {
                 throw new MirachException(ErrorCode.INVALID_ARGUMENT, "--now is for --volumes");
             }
-            return Optional.of(new ShredProjectRequest(now)).filter(any -> volumes);
+            return Optional.of(new ShredProjectRequest(now, allSites)).filter(any -> volumes);
         }
 
         @Override
         ErasureRequest order() {
-            return new ErasureRequest(Optional.of(KeyOptions.name(project)), Optional.empty());
+            return new ErasureRequest(Optional.of(KeyOptions.name(project)), Optional.empty(), allSites);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.mirach.backup.key;
 
+import java.nio.file.StandardCopyOption;
 import static io.mirach.backup.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -79,4 +80,15 @@ class KeyFilesTest {
                 "does not exist",
                 () -> new KeyFiles(folder.resolve("unmounted")).absence(key));
     }
+
+@Test
+void aLinkHasTheIdentityOfItsFileAndACopyHasAnother(@TempDir Path root) throws IOException {
+KeyFiles own = new KeyFiles(root.resolve("own"));
+String key = own.create();
+KeyFiles linked = new KeyFiles(Files.createDirectory(root.resolve("linked")));
+KeyFiles copied = new KeyFiles(Files.createDirectory(root.resolve("copied")));
+assertThat(copied.identityOf(key)).isEmpty();
+Files.createLink(linked.fileOf(key), own.fileOf(key));
+Files.copy(own.fileOf(key), copied.fileOf(key), StandardCopyOption.COPY_ATTRIBUTES);
+assertThat(own.identityOf(key)).isEqualTo(linked.identityOf(key)).isNotEqualTo(copied.identityOf(key)); }
 }

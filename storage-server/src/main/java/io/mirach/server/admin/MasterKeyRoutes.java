@@ -79,6 +79,8 @@ final class MasterKeyRoutes {
                 .answers(
                         ErasureView.class,
                         (admin, request, body) ->
-                                admin.masterKeyAdmin().shred(request.pathParam("name"), body));
+                                { String project = request.pathParam("name");
+if (!body.allSites()) { admin.keyAdmin().requireUnshared(project); }
+return admin.masterKeyAdmin().shred(project, body); });
     }
 }

@@ -55,7 +55,8 @@ public record DataKeyRequests(
                 .whenComplete(
                         (plain, failure) -> {
                             if (failure != null) {
-                                troubles.failed(key.masterKey(), FutureFailure.named(failure));
+                                troubles.suspect(key.wrapped());
+troubles.failed(key.masterKey(), FutureFailure.named(failure));
                             }
                         })
                 .thenCompose(

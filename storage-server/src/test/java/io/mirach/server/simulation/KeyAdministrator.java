@@ -1,5 +1,6 @@
 package io.mirach.server.simulation;
 
+import java.util.Optional;
 import io.mirach.admin.backup.DestroyedKeysRequest;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.key.AddMasterKeyRequest;
@@ -52,7 +53,7 @@ final class KeyAdministrator {
                                         KEY,
                                         new KeyCheckRequest(
                                                 Vault.plainOf(
-                                                        api.masterKeys().all().get(0).sample()))));
+                                                        api.masterKeys().all().get(0).sample()), Optional.empty())));
     }
 
     void act() {
@@ -89,7 +90,7 @@ final class KeyAdministrator {
                         api -> {
                             long erasure =
                                     api.masterKeys()
-                                            .shred(PROJECT, new ShredProjectRequest(true))
+                                            .shred(PROJECT, new ShredProjectRequest(true, false))
                                             .id();
                             cluster.vault.destroy(KEY);
                             api.keys()

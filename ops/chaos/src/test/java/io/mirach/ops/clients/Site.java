@@ -38,7 +38,9 @@ final class Site implements AutoCloseable {
         TestCluster.awaitByCommand()
                 .atMost(TestCluster.START_LIMIT)
                 .until(() -> !backups().summary().workers().isEmpty());
-        mirach("key check " + key + " --keys " + keys);
+        Path safe = cluster.dir().resolve("safe");
+Command.of("cp", "-a", keys.toString(), safe.toString()).run(TestCluster.START_LIMIT);
+mirach("key check " + key + " --keys " + safe);
         return keys.resolve(key + ".key");
     }
 

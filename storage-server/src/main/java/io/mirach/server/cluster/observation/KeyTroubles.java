@@ -1,5 +1,7 @@
 package io.mirach.server.cluster.observation;
 
+import io.mirach.model.backup.WrappedKey;
+import java.util.stream.Collectors;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;
 import io.mirach.protocol.MirachException;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class KeyTroubles {
     private final Map<String, MirachException> bySubject = new ConcurrentHashMap<>();
+private final Set<WrappedKey> suspects = ConcurrentHashMap.newKeySet();
 
     /**
      * @param subject a master key's name, or "node NAME"
@@ -27,7 +30,15 @@ public final class KeyTroubles {
         bySubject.remove(subject);
     }
 
-    public void keepOnly(Set<String> subjects) {
+    /** A data key did not unwrap. Its master key does not work until that is tried again. */
+public void suspect(WrappedKey key) { suspects.add(key); }
+
+public Set<WrappedKey> suspects(String masterKey) { return suspects.stream().filter(each -> each.key().equals(masterKey)).collect(Collectors.toSet()); }
+
+/** These have unwrapped, or their volumes are gone. */
+public void acquit(Set<WrappedKey> keys) { suspects.removeAll(keys); }
+
+public void keepOnly(Set<String> subjects) { suspects.removeIf(each -> !subjects.contains(each.key()));
         bySubject.keySet().retainAll(subjects);
     }
 

@@ -1,5 +1,9 @@
 package io.mirach.server.simulation.backup;
 
+import io.mirach.admin.backup.KeyView;
+import io.mirach.admin.backup.KeyCheckRequest;
+import io.mirach.admin.backup.ErasureRequest;
+import java.util.HexFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -88,7 +92,7 @@ public final class FailoverStories {
                         FailoverStories::aHalfPublishedSetIsReported,
                         FailoverStories
                                 ::aPromotionWithoutAKeyIsReportedAtBothSitesEvenAfterARecovery,
-                        FailoverStories::aRestoreGoesToTheWorkerThatHasTheKey);
+                        FailoverStories::aWorkersOwnKeyFileIsNoCopy, FailoverStories::neitherSiteShredsTheKeyThatBothUse, FailoverStories::aRestoreGoesToTheWorkerThatHasTheKey);
         for (int i = 0; i < stories.size(); i++) {
             FailoverStories sites = new FailoverStories(world, folder.resolve("story-" + i));
             stories.get(i).accept(sites);
@@ -100,7 +104,24 @@ public final class FailoverStories {
         Recoveries.aRestoreDoesNotPassOverAForgottenBackup(world, folder.resolve("reverted"));
     }
 
-    private Disk create(Site site, String name) {
+    private void aWorkersOwnKeyFileIsNoCopy() {
+KeyView key = east.keys().keys().get(0);
+Consumer<KeyFiles> check = files -> east.keys().check(key.name(), new KeyCheckRequest(HexFormat.of().formatHex(files.unwrap(key.sample().orElseThrow())), files.identityOf(key.name())));
+for (WorkerHost host : stage.hostsOf(east)) {
+assertThatThrownBy(() -> check.accept(new KeyFiles(host.keys))).hasMessageContaining("key file of backup worker " + host); }
+check.accept(stage.officer.checkedCopy); }
+
+private void neitherSiteShredsTheKeyThatBothUse() {
+west.standbys().promote(standby, PLAIN);
+stage.await(west, () -> west.reports().chains().stream().anyMatch(each -> each.backups() > 0));
+Optional<String> project = Optional.of("default");
+for (Site site : stage.sites) {
+assertThatThrownBy(() -> site.keys().orderErasure(new ErasureRequest(project, Optional.empty(), false))).hasMessageContaining("another cluster's backups");
+assertThat(site.backups().erasures()).isEmpty(); }
+stage.ledger.all().forEach(backup -> backup.removed = true);
+assertThat(west.keys().orderErasure(new ErasureRequest(project, Optional.empty(), true)).keys()).hasSize(1); }
+
+private Disk create(Site site, String name) {
         site.log(
                 TestRecords.createVolume(
                         name,

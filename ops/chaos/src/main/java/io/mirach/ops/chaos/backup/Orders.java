@@ -83,7 +83,7 @@ final class Orders {
         api.checkKey(
                 key.name(),
                 new KeyCheckRequest(
-                        HexFormat.of().formatHex(keys.unwrap(key.sample().orElseThrow()))));
+                        HexFormat.of().formatHex(keys.unwrap(key.sample().orElseThrow())), Optional.empty()));
         chains =
                 schedule(OFTEN).stream()
                         .sorted(Comparator.comparing(ChainView::volume))

@@ -1,5 +1,6 @@
 package io.mirach.ops.chaos.cluster;
 
+import java.util.Optional;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.key.AddMasterKeyRequest;
@@ -101,7 +102,7 @@ final class EncryptedProject implements AutoCloseable {
         keys.change(
                 MasterKeyCalls.check(
                         name,
-                        new KeyCheckRequest(HexFormat.of().formatHex(vault().unwrap(sample)))));
+                        new KeyCheckRequest(HexFormat.of().formatHex(vault().unwrap(sample)), Optional.empty())));
         keys.change(MasterKeyCalls.encrypt(VolumeLabels.DEFAULT_PROJECT));
     }
 

@@ -109,7 +109,7 @@ final class BackedUpVolume {
                         Optional.empty());
         KeyView key = orders.ask("new key", () -> api.addKey(request));
         String proof = HexFormat.of().formatHex(files.unwrap(key.sample().orElseThrow()));
-        orders.ask("key check", () -> api.checkKey(key.name(), new KeyCheckRequest(proof)));
+        orders.ask("key check", () -> api.checkKey(key.name(), new KeyCheckRequest(proof, Optional.empty())));
     }
 
     /** The next backup is due immediately, and would expire the one from before. */
