@@ -96,9 +96,11 @@ public final class Moment {
     }
 
     /** Whether {@link #pastMs} reads it as the same time in every command. */
-public static boolean isDate(String text) { return text.strip().matches("[0-9]{4}-.*"); }
+    public static boolean isDate(String text) {
+        return text.strip().matches("[0-9]{4}-.*");
+    }
 
-private static OffsetDateTime parse(String option, String text, ZoneId unlessGiven) {
+    private static OffsetDateTime parse(String option, String text, ZoneId unlessGiven) {
         try {
             TemporalAccessor parts =
                     FORM.parseBest(

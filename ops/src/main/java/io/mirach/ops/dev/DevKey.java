@@ -97,7 +97,8 @@ final class DevKey {
                                                                 HexFormat.of()
                                                                         .formatHex(
                                                                                 files.unwrap(
-                                                                                        sample)), Optional.empty()))));
+                                                                                        sample)),
+                                                                Optional.empty()))));
         return Optional.of(name);
     }
 

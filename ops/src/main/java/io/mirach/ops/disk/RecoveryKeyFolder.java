@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 
 /** The directory that the administrator names for the recovery key. Blocks. Not thread-safe. */
@@ -56,8 +55,10 @@ public final class RecoveryKeyFolder {
         try {
             Path real = directory.toRealPath();
             host.requireMounted(real);
-Optional<String> objection = OutsideDisk.objection(host, real, dataDisks);
-if (objection.isPresent()) { throw unfit(objection.get()); }
+            Optional<String> objection = OutsideDisk.objection(host, real, dataDisks);
+            if (objection.isPresent()) {
+                throw unfit(objection.get());
+            }
             return new RecoveryKeyFolder(host, real);
         } catch (IOException e) {
             throw DiskPreparation.cannot("check " + directory, e);

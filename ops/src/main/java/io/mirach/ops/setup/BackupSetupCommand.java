@@ -66,8 +66,10 @@ final class BackupSetupCommand implements Callable<Integer> {
             description = "The project that the key is for. Default: ${DEFAULT-VALUE}.")
     String project = VolumeLabels.DEFAULT_PROJECT;
 
-@Option(names = "--trial", description = "Accept a store or a key's copy that would be lost with this machine.")
-boolean trial;
+    @Option(
+            names = "--trial",
+            description = "Accept a store or a key's copy that would be lost with this machine.")
+    boolean trial;
 
     @Override
     public Integer call() throws InterruptedException {

@@ -28,7 +28,8 @@ record KeyCopy(Machine machine, KeyFiles originals, KeyFiles copies) {
      * Fails unless the directory can hold a copy. It is not created, since a missing one may be an
      * unmounted medium.
      */
-    static KeyCopy check(Machine machine, Path keys, Path directory, List<String> storeAddresses, boolean trial)
+    static KeyCopy check(
+            Machine machine, Path keys, Path directory, List<String> storeAddresses, boolean trial)
             throws IOException {
         if (directory.toString().isEmpty() || !Files.isDirectory(directory)) {
             throw unfit("there is no directory '" + directory + "' for the copy of the key");
@@ -191,7 +192,9 @@ record KeyCopy(Machine machine, KeyFiles originals, KeyFiles copies) {
             throw unfit(copies.fileOf(sample.key()) + " is a link to the key, not a copy");
         }
         try {
-            return new KeyCheckRequest(HexFormat.of().formatHex(copies.unwrap(sample)), copies.identityOf(sample.key()));
+            return new KeyCheckRequest(
+                    HexFormat.of().formatHex(copies.unwrap(sample)),
+                    copies.identityOf(sample.key()));
         } catch (MirachException e) {
             throw e.withRemedy("move that file away, and run this command again to get a new copy");
         }

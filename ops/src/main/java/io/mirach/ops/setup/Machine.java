@@ -1,8 +1,5 @@
 package io.mirach.ops.setup;
 
-import io.mirach.ops.disk.OutsideDisk;
-import java.util.List;
-import java.util.Optional;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.Confirmation;
 import io.mirach.cli.ExitCode;
@@ -12,6 +9,7 @@ import io.mirach.cli.Progress;
 import io.mirach.config.HostName;
 import io.mirach.model.Printable;
 import io.mirach.ops.disk.NodeHost;
+import io.mirach.ops.disk.OutsideDisk;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.DurableFiles;
@@ -22,6 +20,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -97,13 +97,17 @@ record Machine(NodeHost host, CliContext context, PrintWriter err) {
         }
     }
 
-/** Fails unless the directory outlasts this machine. A trial needs only its disk mounted. */
-void requireLasting(Path real, boolean trial) throws IOException {
-host.requireMounted(real);
-Optional<String> objection = trial ? Optional.empty() : OutsideDisk.objection(host, real, List.of());
-if (objection.isPresent()) { throw new MirachException(ErrorCode.INVALID_ARGUMENT, objection.get())
-.withRemedy("name a directory on a removable or remote disk; for backups that you can afford to lose, add --trial"); }
-}
+    /** Fails unless the directory outlasts this machine. A trial needs only its disk mounted. */
+    void requireLasting(Path real, boolean trial) throws IOException {
+        host.requireMounted(real);
+        Optional<String> objection =
+                trial ? Optional.empty() : OutsideDisk.objection(host, real, List.of());
+        if (objection.isPresent()) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, objection.get())
+                    .withRemedy(
+                            "name a directory on a removable or remote disk; for backups that you can afford to lose, add --trial");
+        }
+    }
 
     /** Creates a directory that only the services' user may enter, unless it exists. */
     void makePrivate(Path directory) throws IOException, InterruptedException {

@@ -37,8 +37,8 @@ class BackupSetupTest {
     private WrappedKey sample;
     private Path original;
     private Path copy;
-// The temporary folder is the system disk of this machine.
-private boolean trial = true;
+    // The temporary folder is the system disk of this machine.
+    private boolean trial = true;
 
     @BeforeEach
     void makeKey() throws IOException {
@@ -52,7 +52,11 @@ private boolean trial = true;
 
     private KeyCopy check(String directory, String... stores) throws IOException {
         return KeyCopy.check(
-                host.machine(), root.resolve("keys"), root.resolve(directory), List.of(stores), trial);
+                host.machine(),
+                root.resolve("keys"),
+                root.resolve(directory),
+                List.of(stores),
+                trial);
     }
 
     private StoreAccess access(String address, Map<String, String> environment) throws IOException {
@@ -93,14 +97,20 @@ private boolean trial = true;
     }
 
     @Test
-    void aCopyThatWouldBeLostWithThisMachineIsRefused() { trial = false;
-assertThatThrownBy(() -> check("/dev/shm", BUCKET)).hasMessageContaining("/dev/shm is in memory");
-assertThatThrownBy(() -> check("safe", BUCKET)).hasMessageMatching(".*safe is (on the system disk|in memory).*");
+    void aCopyThatWouldBeLostWithThisMachineIsRefused() {
+        trial = false;
+        assertThatThrownBy(() -> check("/dev/shm", BUCKET))
+                .hasMessageContaining("/dev/shm is in memory");
+        assertThatThrownBy(() -> check("safe", BUCKET))
+                .hasMessageMatching(".*safe is (on the system disk|in memory).*");
     }
 
     @Test
-    void aStoreThatWouldBeLostWithThisMachineIsRefused() throws IOException { String nas = Files.createDirectory(root.resolve("nas")).toString(); trial = false;
-assertThatThrownBy(() -> access(nas, Map.of())).hasMessageMatching(".*nas is (on the system disk|in memory).*");
+    void aStoreThatWouldBeLostWithThisMachineIsRefused() throws IOException {
+        String nas = Files.createDirectory(root.resolve("nas")).toString();
+        trial = false;
+        assertThatThrownBy(() -> access(nas, Map.of()))
+                .hasMessageMatching(".*nas is (on the system disk|in memory).*");
     }
 
     @ParameterizedTest

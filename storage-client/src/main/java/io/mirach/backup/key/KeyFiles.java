@@ -112,12 +112,21 @@ public final class KeyFiles implements KeyHolder {
     }
 
     /**
- * Equal for every path to the file, also through links, containers and network mounts, and different for each copy. Empty if there is no such file.
- */
-public Optional<String> identityOf(String key) {
-return call(() -> Files.exists(fileOf(key)) ? Optional.of(Files.getAttribute(fileOf(key), "unix:ino") + " " + Files.getAttribute(fileOf(key), "unix:ctime")) : Optional.empty()); }
+     * Equal for every path to the file, also through links, containers and network mounts, and
+     * different for each copy. Empty if there is no such file.
+     */
+    public Optional<String> identityOf(String key) {
+        return call(
+                () ->
+                        Files.exists(fileOf(key))
+                                ? Optional.of(
+                                        Files.getAttribute(fileOf(key), "unix:ino")
+                                                + " "
+                                                + Files.getAttribute(fileOf(key), "unix:ctime"))
+                                : Optional.empty());
+    }
 
-/** Whether this copy's newest version has wrapped it. */
+    /** Whether this copy's newest version has wrapped it. */
     public boolean isByNewest(WrappedKey wrapped) {
         return call(() -> open(wrapped, newest(wrapped.key())).isPresent());
     }

@@ -51,8 +51,10 @@ final class Questions {
             return new StoreKeys(shop.checked(list.store()), shop.keys())
                     .list(list.after(), list.limit());
         }
-        if (job instanceof BackupJob.HasKeyFile asked) { return shop.identityOf(asked.key()).equals(Optional.of(asked.file())); }
-String key = ((BackupJob.MissKey) job).key();
+        if (job instanceof BackupJob.HasKeyFile asked) {
+            return shop.identityOf(asked.key()).equals(Optional.of(asked.file()));
+        }
+        String key = ((BackupJob.MissKey) job).key();
         return shop.keys()
                 .absence(key)
                 .orElseThrow(

@@ -1,12 +1,12 @@
 package io.mirach.backup.worker;
 
-import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.BackupSettings;
 import io.mirach.backup.chain.Catalog;
 import io.mirach.backup.chain.ChainRecords;
 import io.mirach.backup.chain.Pace;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.chain.Upload;
+import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.backup.store.StoreIdentity;
@@ -58,9 +58,13 @@ class Workshop implements AutoCloseable {
     }
 
     /** Of the worker's own file of that key. */
-Optional<String> identityOf(String key) { return settings.holder(key) instanceof KeyFiles files ? files.identityOf(key) : Optional.empty(); }
+    Optional<String> identityOf(String key) {
+        return settings.holder(key) instanceof KeyFiles files
+                ? files.identityOf(key)
+                : Optional.empty();
+    }
 
-ObjectStore unchecked(String name, String address) {
+    ObjectStore unchecked(String name, String address) {
         return stores.computeIfAbsent(
                 new Place(name, address), place -> settings.open(name, address));
     }

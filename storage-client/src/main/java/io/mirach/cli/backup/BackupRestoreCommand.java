@@ -1,6 +1,5 @@
 package io.mirach.cli.backup;
 
-import java.time.Instant;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
@@ -28,6 +27,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -104,8 +104,11 @@ final class BackupRestoreCommand extends ChangeCommand {
             description = "Allow a plaintext copy of a volume that was in an encrypted project.")
     boolean unencrypted;
 
-@Option(names = "--alone", description = "Allow another instant than the other volumes of its consistency group have.")
-boolean alone;
+    @Option(
+            names = "--alone",
+            description =
+                    "Allow another instant than the other volumes of its consistency group have.")
+    boolean alone;
 
     @Option(
             names = "--all",
@@ -206,7 +209,7 @@ boolean alone;
                 requireNotRenamed(backup.id().chain());
             }
             warn(chosen.view());
-requireInstant(backup);
+            requireInstant(backup);
             String what =
                     "backup %s of %s to %s, %s%s"
                             .formatted(
@@ -233,12 +236,21 @@ requireInstant(backup);
     }
 
     /** Nothing remembers the instant of the group's other files, so each command must name it. */
-private void requireInstant(Backup backup) {
-if (!backup.others().isEmpty() && !alone && at.filter(Moment::isDate).isEmpty()) {
-throw new MirachException(ErrorCode.CONFLICT, "volume " + backup.volume().name() + " belongs to a consistency group, whose volumes need one instant")
-.withRemedy("restore each with --at " + Instant.ofEpochMilli(backup.takenAtMs()) + "; if they are not used together, add --alone"); } }
+    private void requireInstant(Backup backup) {
+        if (!backup.others().isEmpty() && !alone && at.filter(Moment::isDate).isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "volume "
+                                    + backup.volume().name()
+                                    + " belongs to a consistency group, whose volumes need one instant")
+                    .withRemedy(
+                            "restore each with --at "
+                                    + Instant.ofEpochMilli(backup.takenAtMs())
+                                    + "; if they are not used together, add --alone");
+        }
+    }
 
-/** The cluster knows of renames that have not reached the store. */
+    /** The cluster knows of renames that have not reached the store. */
     private void requireNotRenamed(UUID chosen) {
         for (ChainView chain : new BackupClient(api.client()).chains()) {
             if (chain.id().equals(chosen) && !source().means(chain)) {
@@ -255,7 +267,15 @@ throw new MirachException(ErrorCode.CONFLICT, "volume " + backup.volume().name()
         return Arguments.checked(
                 () ->
                         new BackupRestoreRequest(
-                                store(), volume, atMs, number, name, project, pool, unencrypted, alone));
+                                store(),
+                                volume,
+                                atMs,
+                                number,
+                                name,
+                                project,
+                                pool,
+                                unencrypted,
+                                alone));
     }
 
     @Override
@@ -281,7 +301,9 @@ throw new MirachException(ErrorCode.CONFLICT, "volume " + backup.volume().name()
                 Optional.of(backup.number()),
                 Optional.of(volume),
                 project,
-                pool, unencrypted, alone);
+                pool,
+                unencrypted,
+                alone);
     }
 
     private void warn(ChoiceView choice) {
@@ -369,8 +391,11 @@ throw new MirachException(ErrorCode.CONFLICT, "volume " + backup.volume().name()
         warn(planned);
         Map<String, RestoreView> ordered = new TreeMap<>(planned.earlier);
         for (var each : planned.newestFirst()) {
-BackupRestoreRequest request = exactly(each.getKey(), each.getValue());
-planned.attempt(each.getKey(), () -> ordered.computeIfAbsent(each.getKey(), its -> client.restore(request))); }
+            BackupRestoreRequest request = exactly(each.getKey(), each.getValue());
+            planned.attempt(
+                    each.getKey(),
+                    () -> ordered.computeIfAbsent(each.getKey(), its -> client.restore(request)));
+        }
         for (RestoreView restore : ordered.values()) {
             try {
                 finish(client, restore, out);

@@ -1,6 +1,5 @@
 package io.mirach.cli.backup;
 
-import java.util.Comparator;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.backup.BackupClient;
@@ -17,6 +16,7 @@ import io.mirach.model.backup.ChainRecord;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -149,10 +149,14 @@ final class RestorePlan {
     }
 
     /** In this order, the cluster refuses a group's former member rather than its present ones. */
-List<Map.Entry<String, ChoiceView>> newestFirst() {
-return choices.entrySet().stream().map(Map.Entry::copyOf).sorted(Comparator.comparingLong(each -> -each.getValue().takenAtMs())).toList(); }
+    List<Map.Entry<String, ChoiceView>> newestFirst() {
+        return choices.entrySet().stream()
+                .map(Map.Entry::copyOf)
+                .sorted(Comparator.comparingLong(each -> -each.getValue().takenAtMs()))
+                .toList();
+    }
 
-/** One volume that fails does not hold up the others. */
+    /** One volume that fails does not hold up the others. */
     void attempt(String volume, Runnable work) {
         try {
             work.run();

@@ -243,7 +243,8 @@ final class KeyCommands {
         protected List<AdminCall> requests() {
             return List.of(
                     BackupCalls.checkKey(
-                            KeyOptions.keyName(key), new KeyCheckRequest("THE SAMPLE, UNWRAPPED", Optional.empty())));
+                            KeyOptions.keyName(key),
+                            new KeyCheckRequest("THE SAMPLE, UNWRAPPED", Optional.empty())));
         }
 
         /**
@@ -259,8 +260,11 @@ final class KeyCommands {
         private KeyCheckRequest unwrapSample(KeyView view) {
             WrappedKey sample = view.sample().orElseThrow();
             KeyHolder holder = keys.holder(spec, key);
-byte[] plain = holder.unwrap(sample); requireNewest(sample);
-return new KeyCheckRequest(HexFormat.of().formatHex(plain), holder instanceof KeyFiles files ? files.identityOf(key) : Optional.empty());
+            byte[] plain = holder.unwrap(sample);
+            requireNewest(sample);
+            return new KeyCheckRequest(
+                    HexFormat.of().formatHex(plain),
+                    holder instanceof KeyFiles files ? files.identityOf(key) : Optional.empty());
         }
 
         @Override

@@ -168,7 +168,8 @@ final class MasterKeyCommands {
     static final class Check extends OfKey {
         @Override
         AdminCall call(String key) {
-            return MasterKeyCalls.check(key, new KeyCheckRequest("THE SAMPLE, UNWRAPPED", Optional.empty()));
+            return MasterKeyCalls.check(
+                    key, new KeyCheckRequest("THE SAMPLE, UNWRAPPED", Optional.empty()));
         }
 
         @Override
@@ -178,7 +179,8 @@ final class MasterKeyCommands {
                     MasterKeyCalls.check(
                             key.name(),
                             new KeyCheckRequest(
-                                    HexFormat.of().formatHex(service(spec).unwrap(key.sample())), Optional.empty())));
+                                    HexFormat.of().formatHex(service(spec).unwrap(key.sample())),
+                                    Optional.empty())));
         }
 
         @Override
@@ -221,13 +223,18 @@ final class MasterKeyCommands {
         @Override
         protected void change(AdminClient client, PrintWriter out) {
             MasterKeyView before = find(client);
-if (!existing) {
-// A service that has lost a version would give its number to another key.
-service(spec).unwrap(before.sample());
-service(spec).rotate(before.name()); }
-MasterKeyView key = send(client);
-if (!existing && key.uncheckedVersion().equals(before.uncheckedVersion())) {
-throw new MirachException(ErrorCode.CONFLICT, "the nodes' key service does not have the new version yet").withRemedy("mirach master-key rotate " + key.name() + " --existing"); }
+            if (!existing) {
+                // A service that has lost a version would give its number to another key.
+                service(spec).unwrap(before.sample());
+                service(spec).rotate(before.name());
+            }
+            MasterKeyView key = send(client);
+            if (!existing && key.uncheckedVersion().equals(before.uncheckedVersion())) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "the nodes' key service does not have the new version yet")
+                        .withRemedy("mirach master-key rotate " + key.name() + " --existing");
+            }
             out.println(
                     key.name()
                             + " has version "

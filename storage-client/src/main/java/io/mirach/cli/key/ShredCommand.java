@@ -46,8 +46,10 @@ abstract class ShredCommand extends ChangeCommand {
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     boolean yes;
 
-@Option(names = "--all-sites", description = "Also if other clusters have backups under these keys.")
-boolean allSites;
+    @Option(
+            names = "--all-sites",
+            description = "Also if other clusters have backups under these keys.")
+    boolean allSites;
 
     abstract ErasureRequest order();
 
@@ -70,7 +72,8 @@ boolean allSites;
 
         @Override
         ErasureRequest order() {
-            return new ErasureRequest(Optional.empty(), Optional.of(KeyOptions.name(volume)), allSites);
+            return new ErasureRequest(
+                    Optional.empty(), Optional.of(KeyOptions.name(volume)), allSites);
         }
     }
 
@@ -104,7 +107,8 @@ boolean allSites;
 
         @Override
         ErasureRequest order() {
-            return new ErasureRequest(Optional.of(KeyOptions.name(project)), Optional.empty(), allSites);
+            return new ErasureRequest(
+                    Optional.of(KeyOptions.name(project)), Optional.empty(), allSites);
         }
     }
 

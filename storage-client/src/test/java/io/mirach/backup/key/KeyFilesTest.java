@@ -1,6 +1,5 @@
 package io.mirach.backup.key;
 
-import java.nio.file.StandardCopyOption;
 import static io.mirach.backup.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +8,7 @@ import io.mirach.protocol.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Stream;
@@ -81,14 +81,17 @@ class KeyFilesTest {
                 () -> new KeyFiles(folder.resolve("unmounted")).absence(key));
     }
 
-@Test
-void aLinkHasTheIdentityOfItsFileAndACopyHasAnother(@TempDir Path root) throws IOException {
-KeyFiles own = new KeyFiles(root.resolve("own"));
-String key = own.create();
-KeyFiles linked = new KeyFiles(Files.createDirectory(root.resolve("linked")));
-KeyFiles copied = new KeyFiles(Files.createDirectory(root.resolve("copied")));
-assertThat(copied.identityOf(key)).isEmpty();
-Files.createLink(linked.fileOf(key), own.fileOf(key));
-Files.copy(own.fileOf(key), copied.fileOf(key), StandardCopyOption.COPY_ATTRIBUTES);
-assertThat(own.identityOf(key)).isEqualTo(linked.identityOf(key)).isNotEqualTo(copied.identityOf(key)); }
+    @Test
+    void aLinkHasTheIdentityOfItsFileAndACopyHasAnother(@TempDir Path root) throws IOException {
+        KeyFiles own = new KeyFiles(root.resolve("own"));
+        String key = own.create();
+        KeyFiles linked = new KeyFiles(Files.createDirectory(root.resolve("linked")));
+        KeyFiles copied = new KeyFiles(Files.createDirectory(root.resolve("copied")));
+        assertThat(copied.identityOf(key)).isEmpty();
+        Files.createLink(linked.fileOf(key), own.fileOf(key));
+        Files.copy(own.fileOf(key), copied.fileOf(key), StandardCopyOption.COPY_ATTRIBUTES);
+        assertThat(own.identityOf(key))
+                .isEqualTo(linked.identityOf(key))
+                .isNotEqualTo(copied.identityOf(key));
+    }
 }

@@ -78,9 +78,12 @@ final class MasterKeyRoutes {
                 .body(ShredProjectRequest.class)
                 .answers(
                         ErasureView.class,
-                        (admin, request, body) ->
-                                { String project = request.pathParam("name");
-if (!body.allSites()) { admin.keyAdmin().requireUnshared(project); }
-return admin.masterKeyAdmin().shred(project, body); });
+                        (admin, request, body) -> {
+                            String project = request.pathParam("name");
+                            if (!body.allSites()) {
+                                admin.keyAdmin().requireUnshared(project);
+                            }
+                            return admin.masterKeyAdmin().shred(project, body);
+                        });
     }
 }

@@ -42,7 +42,7 @@ public final class Dispatch {
 
     private final AtomicLong policiesAtMs = new AtomicLong();
     private final AtomicLong lapsesAtMs = new AtomicLong();
-private final AtomicLong deletedAtMs = new AtomicLong();
+    private final AtomicLong deletedAtMs = new AtomicLong();
     private final Shortlist shortlist = new Shortlist();
     private final MetaGroup meta;
     private final ClusterMap map;
@@ -107,13 +107,21 @@ private final AtomicLong deletedAtMs = new AtomicLong();
 
     private CompletableFuture<?> expireDeleted() {
         AgreedTime time = clock.time();
-        return propose(takesTurn(deletedAtMs, DELETED_EVERY_MS, time.nowMs()) ? new RetentionClock(meta.state(), time).expiryOfDeleted() : Optional.empty()); }
+        return propose(
+                takesTurn(deletedAtMs, DELETED_EVERY_MS, time.nowMs())
+                        ? new RetentionClock(meta.state(), time).expiryOfDeleted()
+                        : Optional.empty());
+    }
 
-private CompletableFuture<?> endLapses() {
-AgreedTime time = clock.time();
-return propose(takesTurn(lapsesAtMs, POLICIES_EVERY_MS, time.toSchedule()) ? new RetentionClock(meta.state(), time).endOfLapses(Scheduler::randomId) : Optional.empty()); }
+    private CompletableFuture<?> endLapses() {
+        AgreedTime time = clock.time();
+        return propose(
+                takesTurn(lapsesAtMs, POLICIES_EVERY_MS, time.toSchedule())
+                        ? new RetentionClock(meta.state(), time).endOfLapses(Scheduler::randomId)
+                        : Optional.empty());
+    }
 
-private CompletableFuture<?> propose(Optional<BackupChange> change) {
+    private CompletableFuture<?> propose(Optional<BackupChange> change) {
         return change.isEmpty()
                 ? CompletableFuture.completedFuture(change)
                 : meta.propose(new BackupCommand(change.get())).thenRun(workers()::tell);

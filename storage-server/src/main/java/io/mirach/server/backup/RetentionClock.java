@@ -1,8 +1,5 @@
 package io.mirach.server.backup;
 
-import io.mirach.server.metadata.backup.Lapses;
-import java.util.UUID;
-import java.util.function.Supplier;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.RetentionGrace;
@@ -15,11 +12,14 @@ import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.DeletedVolumes;
+import io.mirach.server.metadata.backup.Lapses;
 import io.mirach.server.metadata.backup.Retention;
 import io.mirach.server.metadata.backup.RuleChange;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.time.AgreedTime;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * The leader's part in retention: no backup and no grace period ends by a date that the clocks do
@@ -51,12 +51,21 @@ public record RetentionClock(MetaState state, AgreedTime time) {
     }
 
     /** What to log for the schedules that can continue. */
-public Optional<BackupChange> endOfLapses(Supplier<UUID> seed) {
-return state.image().filter(any -> !state.backups().lapses().isEmpty())
-.map(image -> new Lapses(state.backups(), image).due()).filter(due -> !due.isEmpty())
-.map(due -> new BackupChange.EndLapses(due, time.toSchedule(), seed.get(), new RuleChange(time.passedMs(), time.latestMs()))); }
+    public Optional<BackupChange> endOfLapses(Supplier<UUID> seed) {
+        return state.image()
+                .filter(any -> !state.backups().lapses().isEmpty())
+                .map(image -> new Lapses(state.backups(), image).due())
+                .filter(due -> !due.isEmpty())
+                .map(
+                        due ->
+                                new BackupChange.EndLapses(
+                                        due,
+                                        time.toSchedule(),
+                                        seed.get(),
+                                        new RuleChange(time.passedMs(), time.latestMs())));
+    }
 
-/** Whether the policies may change its schedules now. New ones put no backup at risk. */
+    /** Whether the policies may change its schedules now. New ones put no backup at risk. */
     public boolean mayCatchUp(VolumeId volume) {
         return keepsPromises()
                 || time.expires()

@@ -56,7 +56,7 @@ public record DataKeyRequests(
                         (plain, failure) -> {
                             if (failure != null) {
                                 troubles.suspect(key.wrapped());
-troubles.failed(key.masterKey(), FutureFailure.named(failure));
+                                troubles.failed(key.masterKey(), FutureFailure.named(failure));
                             }
                         })
                 .thenCompose(

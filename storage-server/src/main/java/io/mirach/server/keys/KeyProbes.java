@@ -1,6 +1,5 @@
 package io.mirach.server.keys;
 
-import io.mirach.server.cluster.observation.KeyTroubles;
 import io.mirach.backup.key.TransitKeys;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
@@ -14,6 +13,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.cluster.observation.KeyTroubles;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.key.MasterKey;
@@ -32,12 +32,17 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Tries each master key once a minute, on the meta leader: its checked version, each version that a volume needs, the data keys that have failed, and a share of the others. It also has the other members try one, since they may lead next. Running guests need no key service, so nobody else would notice before a restart. Never blocks; one thread calls it. */
+/**
+ * Tries each master key once a minute, on the meta leader: its checked version, each version that a
+ * volume needs, the data keys that have failed, and a share of the others. It also has the other
+ * members try one, since they may lead next. Running guests need no key service, so nobody else
+ * would notice before a restart. Never blocks; one thread calls it.
+ */
 public final class KeyProbes {
     private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
     private static final long TROUBLED_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-private static final int VOLUMES_PER_ROUND = 32;
+    private static final int VOLUMES_PER_ROUND = 32;
 
     private final KeyService service;
     private final NodeObservations seen;
@@ -45,7 +50,7 @@ private static final int VOLUMES_PER_ROUND = 32;
     private CompletableFuture<?> round = CompletableFuture.completedFuture(null);
     private MasterKeys probed = MasterKeys.NONE;
     private long probedNanos;
-private long rounds;
+    private long rounds;
 
     public KeyProbes(KeyService service, NodeObservations seen, NodeConnections connections) {
         this.service = service;
@@ -82,7 +87,8 @@ private long rounds;
         Map<String, Supplier<CompletableFuture<?>>> probes = new LinkedHashMap<>();
         for (MasterKey key : keys) {
 
-probes.put(key.name(), () -> probe(key, VolumeKeys.of(image, key), number)); }
+            probes.put(key.name(), () -> probe(key, VolumeKeys.of(image, key), number));
+        }
         for (StorageNode node : keys.isEmpty() ? List.<StorageNode>of() : members(image)) {
             probes.put("node " + node.name(), () -> ask(node, keys));
         }
@@ -94,12 +100,21 @@ probes.put(key.name(), () -> probe(key, VolumeKeys.of(image, key), number)); }
     }
 
     private CompletableFuture<?> probe(MasterKey key, VolumeKeys all, long number) {
-KeyTroubles troubles = seen.keyTroubles();
-Set<WrappedKey> suspects = troubles.suspects(key.name());
-Stream<Volume> volumes = Stream.of(all.volumes().stream().filter(each -> suspects.contains(VolumeKeys.keyOf(each))), all.ofEachVersion(), all.share(number, VOLUMES_PER_ROUND)).flatMap(some -> some);
-return service.unwrap(key.checked().orElse(key.latestSample())).thenCompose(plain -> VolumeKeys.unwrap(service, volumes, troubles::suspect)).thenRun(() -> troubles.acquit(suspects)); }
+        KeyTroubles troubles = seen.keyTroubles();
+        Set<WrappedKey> suspects = troubles.suspects(key.name());
+        Stream<Volume> volumes =
+                Stream.of(
+                                all.volumes().stream()
+                                        .filter(each -> suspects.contains(VolumeKeys.keyOf(each))),
+                                all.ofEachVersion(),
+                                all.share(number, VOLUMES_PER_ROUND))
+                        .flatMap(some -> some);
+        return service.unwrap(key.checked().orElse(key.latestSample()))
+                .thenCompose(plain -> VolumeKeys.unwrap(service, volumes, troubles::suspect))
+                .thenRun(() -> troubles.acquit(suspects));
+    }
 
-private boolean isDue() {
+    private boolean isDue() {
         return Scheduler.nanoTime() - probedNanos
                 >= (seen.keyTroubles().all().isEmpty() ? PAUSE_NANOS : TROUBLED_PAUSE_NANOS);
     }

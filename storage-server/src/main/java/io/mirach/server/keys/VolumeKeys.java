@@ -24,7 +24,11 @@ import java.util.stream.Stream;
  */
 public record VolumeKeys(List<Volume> volumes) {
     public static VolumeKeys of(ClusterImage image, MasterKey key) {
-        return new VolumeKeys(image.volumes().values().stream().filter(key::wraps).sorted(Comparator.comparing(Volume::id)).toList());
+        return new VolumeKeys(
+                image.volumes().values().stream()
+                        .filter(key::wraps)
+                        .sorted(Comparator.comparing(Volume::id))
+                        .toList());
     }
 
     static WrappedKey keyOf(Volume volume) {
@@ -50,18 +54,33 @@ public record VolumeKeys(List<Volume> volumes) {
 
     /** Consecutive rounds reach all volumes. */
     Stream<Volume> share(long round, int count) {
-        return IntStream.range(0, Math.min(count, volumes.size())).mapToObj(i -> volumes.get((int) ((round * count + i) % volumes.size())));
+        return IntStream.range(0, Math.min(count, volumes.size()))
+                .mapToObj(i -> volumes.get((int) ((round * count + i) % volumes.size())));
     }
 
     /** One after the other, up to the first failure, which names its volume. */
-    static CompletableFuture<?> unwrap(KeyService service, Stream<Volume> volumes, Consumer<WrappedKey> failed) {
+    static CompletableFuture<?> unwrap(
+            KeyService service, Stream<Volume> volumes, Consumer<WrappedKey> failed) {
         CompletableFuture<?> done = CompletableFuture.completedFuture(null);
         for (Volume volume : volumes.distinct().toList()) {
-            done = done.thenCompose(before -> service.unwrap(keyOf(volume)).exceptionally(failure -> {
-                failed.accept(keyOf(volume));
-                MirachException why = FutureFailure.named(failure);
-                throw new MirachException(why.code(), "the key of volume " + volume.name() + " does not unwrap: " + why.getMessage(), why).withRemedy(why.remedy());
-            }));
+            done =
+                    done.thenCompose(
+                            before ->
+                                    service.unwrap(keyOf(volume))
+                                            .exceptionally(
+                                                    failure -> {
+                                                        failed.accept(keyOf(volume));
+                                                        MirachException why =
+                                                                FutureFailure.named(failure);
+                                                        throw new MirachException(
+                                                                        why.code(),
+                                                                        "the key of volume "
+                                                                                + volume.name()
+                                                                                + " does not unwrap: "
+                                                                                + why.getMessage(),
+                                                                        why)
+                                                                .withRemedy(why.remedy());
+                                                    }));
         }
         return done;
     }

@@ -40,8 +40,10 @@ public record BackupCommand(BackupChange change) implements MetaCommand {
         if (change instanceof BackupChange.Retaining wrapper) {
             return new BackupCommand(wrapper.change()).described();
         }
-        if (change instanceof BackupChange.RestoreInStep wrapper) { return new BackupCommand(wrapper.restore()).described(); }
-return change instanceof BackupChange.Follow follow
+        if (change instanceof BackupChange.RestoreInStep wrapper) {
+            return new BackupCommand(wrapper.restore()).described();
+        }
+        return change instanceof BackupChange.Follow follow
                 ? "from "
                         + follow.store()
                         + ": "

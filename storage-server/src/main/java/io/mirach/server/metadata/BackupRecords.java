@@ -1,12 +1,12 @@
 package io.mirach.server.metadata;
 
-import io.mirach.server.metadata.backup.Lapse;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Erasure;
 import io.mirach.server.metadata.backup.Follower;
+import io.mirach.server.metadata.backup.Lapse;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.metadata.backup.WrappingKey;
 import java.util.Optional;
@@ -29,7 +29,7 @@ final class BackupRecords {
     private static final String SCHEDULE = "backup-schedule";
     private static final String FOLLOWER = "backup-follower";
     private static final String ERASURE = "backup-erasure";
-private static final String LAPSE = "backup-lapse";
+    private static final String LAPSE = "backup-lapse";
 
     private BackupRecords() {}
 
@@ -44,7 +44,7 @@ private static final String LAPSE = "backup-lapse";
         changes.between(SCHEDULE, from.schedules(), to.schedules());
         changes.between(FOLLOWER, from.followers(), to.followers());
         changes.between(ERASURE, from.erasures(), to.erasures());
-changes.between(LAPSE, from.lapses(), to.lapses());
+        changes.between(LAPSE, from.lapses(), to.lapses());
     }
 
     /** Empty if the record is of another kind. */
@@ -59,7 +59,7 @@ changes.between(LAPSE, from.lapses(), to.lapses());
             case FOLLOWER -> Optional.of(all.with(MetaRecords.read(value, Follower.class)));
             case ERASURE -> Optional.of(all.with(MetaRecords.read(value, Erasure.class)));
             case LAPSE -> Optional.of(all.with(MetaRecords.read(value, Lapse.class)));
-default -> Optional.empty();
+            default -> Optional.empty();
         };
     }
 }

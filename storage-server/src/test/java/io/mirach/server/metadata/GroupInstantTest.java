@@ -14,7 +14,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class GroupInstantTest {
-    private static final List<BackupRule> RULES = List.of(new BackupRule(MINUTE, 60 * MINUTE, false));
+    private static final List<BackupRule> RULES =
+            List.of(new BackupRule(MINUTE, 60 * MINUTE, false));
 
     private final BackupSite site = new BackupSite(1);
     private final VolumeId db = site.create("db");
@@ -26,7 +27,14 @@ class GroupInstantTest {
     private int copies;
 
     private MetaReply restore(Backup backup) {
-        var target = new BackupChange.Target(backup, Optional.empty(), "copy-" + ++copies, "default", MetaFixtures.slots(), Optional.empty());
+        var target =
+                new BackupChange.Target(
+                        backup,
+                        Optional.empty(),
+                        "copy-" + ++copies,
+                        "default",
+                        MetaFixtures.slots(),
+                        Optional.empty());
         var restore = new BackupChange.Follow("paris", false, List.of(target), site.nowMs);
         return site.log(new BackupCommand(new BackupChange.RestoreInStep(restore, tenant)));
     }
@@ -36,7 +44,8 @@ class GroupInstantTest {
         restore(first.get(0)).orThrow();
         MetaReply refused = restore(second.get(1));
         assertThat(refused.code()).isEqualTo(ErrorCode.CONFLICT);
-        assertThat(refused.remedy()).contains("--at " + Instant.ofEpochMilli(first.get(0).takenAtMs()));
+        assertThat(refused.remedy())
+                .contains("--at " + Instant.ofEpochMilli(first.get(0).takenAtMs()));
         restore(first.get(1)).orThrow();
     }
 
@@ -59,7 +68,10 @@ class GroupInstantTest {
     @Test
     void aGroupCountsInItsNewChains() {
         restore(first.get(0)).orThrow();
-        long next = site.change(new BackupChange.SetSchedule(List.of(db, log), "paris", RULES, true, site.nowMs, site.seed));
+        long next =
+                site.change(
+                        new BackupChange.SetSchedule(
+                                List.of(db, log), "paris", RULES, true, site.nowMs, site.seed));
         assertThat(restore(site.backUp(next).get(1)).code()).isEqualTo(ErrorCode.CONFLICT);
     }
 

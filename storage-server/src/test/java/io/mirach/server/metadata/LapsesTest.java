@@ -1,6 +1,5 @@
 package io.mirach.server.metadata;
 
-import io.mirach.server.time.WrongClocks;
 import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static io.mirach.server.metadata.BackupSite.RULES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,6 +20,7 @@ import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.Schedule;
+import io.mirach.server.time.WrongClocks;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +67,14 @@ class LapsesTest {
     }
 
     private VolumeId restore(Backup backup, String name) {
-        var target = new BackupChange.Target(backup, Optional.empty(), name, "default", MetaFixtures.slots(), Optional.empty());
+        var target =
+                new BackupChange.Target(
+                        backup,
+                        Optional.empty(),
+                        name,
+                        "default",
+                        MetaFixtures.slots(),
+                        Optional.empty());
         long id = site.change(new BackupChange.Follow("paris", false, List.of(target), site.nowMs));
         site.settle();
         lead();
@@ -107,12 +114,17 @@ class LapsesTest {
         bringBack(db, "db");
         bringBack(log, "log");
         assertThat(groupOf(db)).containsExactlyInAnyOrder(db, log);
-        assertThat(site.backups().schedulesOf(db)).extracting(Schedule::rules).containsExactly(RULES);
+        assertThat(site.backups().schedulesOf(db))
+                .extracting(Schedule::rules)
+                .containsExactly(RULES);
     }
 
     @Test
     void itsSnapshotScheduleReturnsToo() {
-        var hourly = Optional.of(new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(60 * MINUTE, 600 * MINUTE))));
+        var hourly =
+                Optional.of(
+                        new SnapshotSchedule(
+                                List.of(new SnapshotSchedule.Rule(60 * MINUTE, 600 * MINUTE))));
         site.log(new VolumeCommand.SetSchedule(db, hourly)).orThrow();
         trash(db);
         bringBack(db, "db");
@@ -122,10 +134,21 @@ class LapsesTest {
     @Test
     void itsOwnScheduleTakesOverFromAPolicyThatCameFirst() {
         var daily = List.of(new BackupRule(1440 * MINUTE, 14400 * MINUTE, false));
-        var policy = new BackupPolicy("all", Optional.of("default"), Optional.empty(), Optional.empty(), "paris", daily, Optional.empty());
+        var policy =
+                new BackupPolicy(
+                        "all",
+                        Optional.of("default"),
+                        Optional.empty(),
+                        Optional.empty(),
+                        "paris",
+                        daily,
+                        Optional.empty());
         trash(db);
         site.log(new VolumeCommand.RestoreVolume(db, "db")).orThrow();
-        site.change(clock().toLog(new BackupChange.SetPolicy(policy, Optional.empty(), site.nowMs, site.seed)));
+        site.change(
+                clock().toLog(
+                                new BackupChange.SetPolicy(
+                                        policy, Optional.empty(), site.nowMs, site.seed)));
         assertThat(groupOf(db)).containsExactly(db);
         lead();
         assertThat(groupOf(db)).containsExactlyInAnyOrder(db, log);
@@ -142,7 +165,9 @@ class LapsesTest {
     @Test
     void shreddedBackupsDoNotBeginAgain() {
         trash(db);
-        site.change(new BackupChange.OrderErasure("default", Optional.empty(), Optional.empty(), "alice", site.nowMs));
+        site.change(
+                new BackupChange.OrderErasure(
+                        "default", Optional.empty(), Optional.empty(), "alice", site.nowMs));
         assertThat(site.backups().lapses()).isEmpty();
     }
 
@@ -150,7 +175,9 @@ class LapsesTest {
     void anObstacleIsReportedUntilItIsGone() {
         BackupStore store = site.backups().store("paris");
         trash(db);
-        site.change(new BackupChange.AddStore(new BackupStore("paris", "/paris", store.id(), false, false)));
+        site.change(
+                new BackupChange.AddStore(
+                        new BackupStore("paris", "/paris", store.id(), false, false)));
         bringBack(db, "db");
         assertThat(warnings()).singleElement().asString().contains("db", "cannot write");
         site.change(new BackupChange.AddStore(store));
@@ -188,7 +215,8 @@ class LapsesTest {
     @Test
     void anotherClustersVolumeIsReportedUntilItHasASchedule() {
         BackupSite other = new BackupSite(2);
-        VolumeId web = restore(other.backUp(other.schedule(RULES, other.create("web"))).get(0), "web");
+        VolumeId web =
+                restore(other.backUp(other.schedule(RULES, other.create("web"))).get(0), "web");
         assertThat(warnings()).singleElement().asString().contains("web", "no backup schedule");
         site.schedule(RULES, web);
         assertThat(warnings()).isEmpty();
@@ -196,8 +224,12 @@ class LapsesTest {
 
     @Test
     void schedulesInOtherStoresContinueAfterAFailback() {
-        site.change(new BackupChange.AddStore(new BackupStore("rome", "/rome", new UUID(6, 6), true, true)));
-        site.change(new BackupChange.SetSchedule(List.of(db), "rome", RULES, false, site.nowMs, site.seed));
+        site.change(
+                new BackupChange.AddStore(
+                        new BackupStore("rome", "/rome", new UUID(6, 6), true, true)));
+        site.change(
+                new BackupChange.SetSchedule(
+                        List.of(db), "rome", RULES, false, site.nowMs, site.seed));
         BackupSite other = new BackupSite(2);
         List<Backup> theirs = other.backUp(other.schedule(RULES, other.create("db")));
         Follower standby = site.follow(true, theirs, Optional.of(db));
@@ -207,7 +239,9 @@ class LapsesTest {
         site.promote(standby.id());
         site.settle();
         lead();
-        assertThat(site.backups().schedulesOf(db)).extracting(Schedule::store).containsExactlyInAnyOrder("paris", "rome");
+        assertThat(site.backups().schedulesOf(db))
+                .extracting(Schedule::store)
+                .containsExactlyInAnyOrder("paris", "rome");
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.mirach.server.metadata;
 
-import java.util.HexFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -27,6 +26,7 @@ import io.mirach.server.keys.KeyProbes;
 import io.mirach.server.keys.KeyService;
 import io.mirach.server.time.AgreedClocks;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -67,7 +67,8 @@ class RestoredVaultTest {
         @Override
         public byte[] unwrap(WrappedKey wrapped) {
             int version = versionOf(wrapped).rank();
-            if (version > versions.size() || !wrapped.wrapped().endsWith(versions.get(version - 1))) {
+            if (version > versions.size()
+                    || !wrapped.wrapped().endsWith(versions.get(version - 1))) {
                 throw new MirachException(ErrorCode.NO_SUCH_KEY, "authentication failed");
             }
             return new byte[VolumeKey.BYTES];
@@ -80,7 +81,10 @@ class RestoredVaultTest {
     }
 
     private WrappedKey wrapped(int version, String plain) {
-        return new WrappedKey(KEY, "vault:v" + version + ":" + versions.get(version - 1), WrappedKey.checkOf(plain));
+        return new WrappedKey(
+                KEY,
+                "vault:v" + version + ":" + versions.get(version - 1),
+                WrappedKey.checkOf(plain));
     }
 
     @BeforeEach
@@ -89,12 +93,17 @@ class RestoredVaultTest {
         MetaGroup meta = new MetaGroup(() -> Optional.of(log), null);
         ClusterMap map = new ClusterMap(first.image().orElseThrow(), timer);
         meta.reached(first, 0);
-        log = new DirectMetaLog(first, state -> {
-            meta.reached(state, 0);
-            map.publish(state.image().orElseThrow());
-        });
+        log =
+                new DirectMetaLog(
+                        first,
+                        state -> {
+                            meta.reached(state, 0);
+                            map.publish(state.image().orElseThrow());
+                        });
         var clock = AgreedClocks.following(Instant::now);
-        var leader = new MetaLeader(map, meta, seen, null, null, clock, null).as(Caller.local("root", "node-1"), "");
+        var leader =
+                new MetaLeader(map, meta, seen, null, null, clock, null)
+                        .as(Caller.local("root", "node-1"), "");
         admin = new MasterKeyAdmin(leader, service, seen.keyTroubles(), clock);
         log.log(new KeyCommand.AddMasterKey("default", wrapped(1, "sample"))).orThrow();
         check();
@@ -118,7 +127,16 @@ class RestoredVaultTest {
 
     private VolumeId create(String name) {
         var options = VolumeKey.replace(VolumeOptions.DEFAULT, admin.newKey("default"));
-        var order = new VolumeCommand.CreateVolume(name, 1 << 20, Volume.MIN_EXTENT_BYTES, MetaFixtures.slots(), 0, options, VolumeLabels.NONE, Optional.empty());
+        var order =
+                new VolumeCommand.CreateVolume(
+                        name,
+                        1 << 20,
+                        Volume.MIN_EXTENT_BYTES,
+                        MetaFixtures.slots(),
+                        0,
+                        options,
+                        VolumeLabels.NONE,
+                        Optional.empty());
         return new VolumeId(log.log(order).orThrow().id());
     }
 

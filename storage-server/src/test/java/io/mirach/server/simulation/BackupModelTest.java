@@ -26,7 +26,9 @@ class BackupModelTest {
                         "promote lossless=",
                         "fail back=",
                         "retire key version=",
-                        "revert=", "continue after trash=", "restore second of group=",
+                        "revert=",
+                        "continue after trash=",
+                        "restore second of group=",
                         "expire deleted=")
                 .doesNotContainPattern("=[01]\\b");
     }

@@ -1,6 +1,5 @@
 package io.mirach.server.simulation;
 
-import java.util.Optional;
 import io.mirach.admin.backup.DestroyedKeysRequest;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.key.AddMasterKeyRequest;
@@ -15,6 +14,7 @@ import io.mirach.server.metadata.MetaState;
 import io.mirach.server.simulation.world.World;
 import io.netty.buffer.ByteBuf;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Encrypts the default project, rotates and disables its master key, seals the key service, and
@@ -53,7 +53,8 @@ final class KeyAdministrator {
                                         KEY,
                                         new KeyCheckRequest(
                                                 Vault.plainOf(
-                                                        api.masterKeys().all().get(0).sample()), Optional.empty())));
+                                                        api.masterKeys().all().get(0).sample()),
+                                                Optional.empty())));
     }
 
     void act() {

@@ -145,8 +145,9 @@ abstract class ProtectedBackupCases {
         copyKeyTo("keys-two");
         site.mirach("key create --existing " + fileKey);
         assertThat(site.refused("backup schedule db" + RULE)).contains("NO_SUCH_KEY");
-        assertThat(site.refused("key check " + fileKey + " --keys ~/keys-two")).contains("backup worker two");
-copyKeyTo("safe");
+        assertThat(site.refused("key check " + fileKey + " --keys ~/keys-two"))
+                .contains("backup worker two");
+        copyKeyTo("safe");
         site.mirach("key check " + fileKey + " --keys ~/safe");
         transitKey = found("(transit-\\w+)", site.mirach("key create --volume files --transit"));
         site.mirach("key check " + transitKey);

@@ -39,8 +39,8 @@ final class Site implements AutoCloseable {
                 .atMost(TestCluster.START_LIMIT)
                 .until(() -> !backups().summary().workers().isEmpty());
         Path safe = cluster.dir().resolve("safe");
-Command.of("cp", "-a", keys.toString(), safe.toString()).run(TestCluster.START_LIMIT);
-mirach("key check " + key + " --keys " + safe);
+        Command.of("cp", "-a", keys.toString(), safe.toString()).run(TestCluster.START_LIMIT);
+        mirach("key check " + key + " --keys " + safe);
         return keys.resolve(key + ".key");
     }
 

@@ -82,10 +82,13 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
             description = "Which volume's backup, if the claim has had several.")
     Optional<String> volume = Optional.empty();
 
-    @Option(names = "--alone", description = "Allow another instant than the other volumes of its consistency group have.")
-boolean alone;
+    @Option(
+            names = "--alone",
+            description =
+                    "Allow another instant than the other volumes of its consistency group have.")
+    boolean alone;
 
-@Mixin ClaimOptions options;
+    @Mixin ClaimOptions options;
 
     @Option(
             names = "--project",
@@ -184,7 +187,9 @@ boolean alone;
                 Optional.of(backup.number()),
                 Optional.of(name),
                 project,
-                pool, false, alone);
+                pool,
+                false,
+                alone);
     }
 
     private void warn(String text) {

@@ -16,7 +16,8 @@ import java.util.Optional;
  * @param pool of the new volume; else as in the backup
  * @param unencrypted whether a backup of an encrypted volume may go into a project that is not
  *     encrypted
- * @param alone whether other volumes of its consistency group may have been restored to another instant
+ * @param alone whether other volumes of its consistency group may have been restored to another
+ *     instant
  */
 public record BackupRestoreRequest(
         String store,
@@ -26,11 +27,12 @@ public record BackupRestoreRequest(
         Optional<String> name,
         Optional<String> project,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean unencrypted, @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean alone) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean unencrypted,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean alone) {
     public BackupRestoreRequest {
         unencrypted = Objects.requireNonNullElse(unencrypted, false);
         alone = Objects.requireNonNullElse(alone, false);
-VolumeName.check(store);
+        VolumeName.check(store);
         VolumeName.check(source);
         name.ifPresent(VolumeName::check);
         project.ifPresent(VolumeName::check);

@@ -11,8 +11,12 @@ import java.util.Optional;
  * @param volume its name, also if it was deleted
  * @param allSites also if other clusters have backups under these keys
  */
-public record ErasureRequest(Optional<String> project, Optional<String> volume, @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean allSites) {
-    public ErasureRequest { allSites = Objects.requireNonNullElse(allSites, false);
+public record ErasureRequest(
+        Optional<String> project,
+        Optional<String> volume,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean allSites) {
+    public ErasureRequest {
+        allSites = Objects.requireNonNullElse(allSites, false);
         if (project.isPresent() == volume.isPresent()) {
             throw new IllegalArgumentException("an erasure is either of a project or of a volume");
         }

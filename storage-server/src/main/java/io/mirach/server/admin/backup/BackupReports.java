@@ -61,7 +61,8 @@ public final class BackupReports {
     /** Whether there is work, and nobody to do it. */
     public boolean lacksWorker() {
         return (!backups.schedules().isEmpty()
-                        || !backups.policies().isEmpty() || new LapseReports(plan).anyWaits()
+                        || !backups.policies().isEmpty()
+                        || new LapseReports(plan).anyWaits()
                         || backups.followers().values().stream()
                                 .anyMatch(each -> each.phase() == Follower.Phase.FOLLOWING))
                 && workers.areMissing();
@@ -271,9 +272,11 @@ public final class BackupReports {
     }
 
     /** Why volumes that should have a schedule have none. */
-public List<Problem> unscheduled() { return tenant.isPresent() ? List.of() : new LapseReports(plan).problems(); }
+    public List<Problem> unscheduled() {
+        return tenant.isPresent() ? List.of() : new LapseReports(plan).problems();
+    }
 
-public Stream<UnprotectedView> unprotected() {
+    public Stream<UnprotectedView> unprotected() {
         PolicyReports policies = new PolicyReports(plan, workers);
         return ownVolumes()
                 .filter(

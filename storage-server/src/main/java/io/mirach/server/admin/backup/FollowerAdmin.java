@@ -1,10 +1,9 @@
 package io.mirach.server.admin.backup;
 
-import io.mirach.model.ClusterLevel;
-import io.mirach.server.metadata.backup.GroupInstant;
 import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.work.Chosen;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
@@ -19,6 +18,7 @@ import io.mirach.server.admin.volume.SealTurns;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.FollowerChanges;
+import io.mirach.server.metadata.backup.GroupInstant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -60,16 +60,30 @@ public final class FollowerAdmin {
                 backup.id().chain().toString().equals(request.source())
                         ? backup.volume().name()
                         : request.source();
-        BackupChange.Target target = target(backup, Optional.empty(), request.name().orElse(name), tenant.or(request::project), request.pool(), request.unencrypted());
-var restore = new BackupChange.Follow(request.store(), false, List.of(target), desk.time().nowMs());
-long id = desk.change(request.alone() ? restore : inStep(restore, tenant));
-return desk.reports().restore(desk.backups().follower(id)).with(choosing.shown(chosen)); }
+        BackupChange.Target target =
+                target(
+                        backup,
+                        Optional.empty(),
+                        request.name().orElse(name),
+                        tenant.or(request::project),
+                        request.pool(),
+                        request.unencrypted());
+        var restore =
+                new BackupChange.Follow(
+                        request.store(), false, List.of(target), desk.time().nowMs());
+        long id = desk.change(request.alone() ? restore : inStep(restore, tenant));
+        return desk.reports().restore(desk.backups().follower(id)).with(choosing.shown(chosen));
+    }
 
-/** Below level 7 only the leader checks, so concurrent requests can slip through. */
-private BackupChange inStep(BackupChange.Follow restore, Optional<String> tenant) {
-if (desk.leader().level().inForce() >= ClusterLevel.SAFE_DEFAULTS) { return new BackupChange.RestoreInStep(restore, tenant); }
-new GroupInstant(desk.backups(), desk.leader().wholeImage(), tenant).require(restore.targets().get(0).backup());
-return restore; }
+    /** Below level 7 only the leader checks, so concurrent requests can slip through. */
+    private BackupChange inStep(BackupChange.Follow restore, Optional<String> tenant) {
+        if (desk.leader().level().inForce() >= ClusterLevel.SAFE_DEFAULTS) {
+            return new BackupChange.RestoreInStep(restore, tenant);
+        }
+        new GroupInstant(desk.backups(), desk.leader().wholeImage(), tenant)
+                .require(restore.targets().get(0).backup());
+        return restore;
+    }
 
     public void cancelRestore(long volume) {
         Follower restore = desk.reports().restoring(volume);

@@ -1,7 +1,5 @@
 package io.mirach.server.admin.backup;
 
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import io.mirach.admin.backup.AddKeyRequest;
 import io.mirach.admin.backup.DestroyedKeysRequest;
 import io.mirach.admin.backup.ErasureCertificateView;
@@ -32,7 +30,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Wrapping keys and erasures. */
@@ -106,18 +106,27 @@ public final class KeyAdmin {
     }
 
     public KeyView check(String key, KeyCheckRequest request) {
-if (request.file().isPresent() && desk.leader().level().inForce() >= ClusterLevel.SAFE_DEFAULTS) { requireCopy(desk.backups().key(key).name(), request.file().get()); }
+        if (request.file().isPresent()
+                && desk.leader().level().inForce() >= ClusterLevel.SAFE_DEFAULTS) {
+            requireCopy(desk.backups().key(key).name(), request.file().get());
+        }
         return change(key, new BackupChange.CheckKey(key, WrappedKey.checkOf(request.plain())));
     }
 
     private void requireCopy(String key, String file) {
-desk.awaitWorker();
-for (String worker : desk.workers().alive()) {
-if (desk.ask(new BackupJob.HasKeyFile(key, file), Optional.of(worker), Boolean.class)) {
-throw new MirachException(ErrorCode.INVALID_ARGUMENT, "that is the key file of backup worker " + worker + ", not a copy")
-.withRemedy("copy it to a place outside this site, and name that folder with --keys"); } } }
+        desk.awaitWorker();
+        for (String worker : desk.workers().alive()) {
+            if (desk.ask(new BackupJob.HasKeyFile(key, file), Optional.of(worker), Boolean.class)) {
+                throw new MirachException(
+                                ErrorCode.INVALID_ARGUMENT,
+                                "that is the key file of backup worker " + worker + ", not a copy")
+                        .withRemedy(
+                                "copy it to a place outside this site, and name that folder with --keys");
+            }
+        }
+    }
 
-public KeyView rotate(String key) {
+    public KeyView rotate(String key) {
         WrappedKey sample = sample(desk.backups().key(key).name());
         return change(
                 key,
@@ -162,7 +171,13 @@ public KeyView rotate(String key) {
 
     public ErasureView orderErasure(ErasureRequest request) {
         Optional<WrappingKey> own = request.volume().map(this::keyOfVolume);
-if (!request.allSites()) { requireUnshared(key -> own.isPresent() ? key.volume().equals(own.get().volume()) : request.project().equals(Optional.of(key.project()))); }
+        if (!request.allSites()) {
+            requireUnshared(
+                    key ->
+                            own.isPresent()
+                                    ? key.volume().equals(own.get().volume())
+                                    : request.project().equals(Optional.of(key.project())));
+        }
         long id =
                 desk.change(
                         new BackupChange.OrderErasure(
@@ -175,27 +190,66 @@ if (!request.allSites()) { requireUnshared(key -> own.isPresent() ? key.volume()
     }
 
     /** Fails if shredding the project would destroy another cluster's backups. */
-public void requireUnshared(String project) { requireUnshared(key -> key.project().equals(project)); }
+    public void requireUnshared(String project) {
+        requireUnshared(key -> key.project().equals(project));
+    }
 
-/** A promoted standby takes its source's key, so both sites' chains may be under it. */
-private void requireUnshared(Predicate<WrappingKey> doomed) {
-Set<String> keys = desk.backups().keys().values().stream().filter(key -> key.erasure().isEmpty() && doomed.test(key)).map(WrappingKey::name).collect(Collectors.toSet());
-if (keys.isEmpty() || !hasVersions()) { return; }
-for (String store : desk.backups().stores().keySet()) {
-Optional<StoredKeyView> foreign = foreignChain(store, keys);
-if (foreign.isPresent()) {
-throw new MirachException(ErrorCode.CONFLICT, "key %s also protects another cluster's backups: chain %s of %s in store %s".formatted(foreign.get().key().orElseThrow(), foreign.get().chain(), foreign.get().volume().orElse("an unknown volume"), store))
-.withRemedy("give that cluster a new key and remove those chains there, or add --all-sites to destroy them too; see 'mirach key usage " + store + "'"); } } }
+    /** A promoted standby takes its source's key, so both sites' chains may be under it. */
+    private void requireUnshared(Predicate<WrappingKey> doomed) {
+        Set<String> keys =
+                desk.backups().keys().values().stream()
+                        .filter(key -> key.erasure().isEmpty() && doomed.test(key))
+                        .map(WrappingKey::name)
+                        .collect(Collectors.toSet());
+        if (keys.isEmpty() || !hasVersions()) {
+            return;
+        }
+        for (String store : desk.backups().stores().keySet()) {
+            Optional<StoredKeyView> foreign = foreignChain(store, keys);
+            if (foreign.isPresent()) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "key %s also protects another cluster's backups: chain %s of %s in store %s"
+                                        .formatted(
+                                                foreign.get().key().orElseThrow(),
+                                                foreign.get().chain(),
+                                                foreign.get().volume().orElse("an unknown volume"),
+                                                store))
+                        .withRemedy(
+                                "give that cluster a new key and remove those chains there, or add --all-sites to destroy them too; see 'mirach key usage "
+                                        + store
+                                        + "'");
+            }
+        }
+    }
 
-private Optional<StoredKeyView> foreignChain(String store, Set<String> keys) {
-try {
-return storedKeys(store, Optional.empty()).filter(each -> each.backups() > 0 && each.key().filter(keys::contains).isPresent())
-.filter(each -> !desk.backups().chains().containsKey(each.chain())).findFirst();
-} catch (MirachException e) {
-throw new MirachException(e.code(), "cannot tell whether other clusters use the key in store " + store + ": " + e.getMessage(), e)
-.withRemedy(Stream.of(e.remedy(), "to destroy any such backups too, add --all-sites").filter(step -> !step.isEmpty()).collect(Collectors.joining("; "))); } }
+    private Optional<StoredKeyView> foreignChain(String store, Set<String> keys) {
+        try {
+            return storedKeys(store, Optional.empty())
+                    .filter(
+                            each ->
+                                    each.backups() > 0
+                                            && each.key().filter(keys::contains).isPresent())
+                    .filter(each -> !desk.backups().chains().containsKey(each.chain()))
+                    .findFirst();
+        } catch (MirachException e) {
+            throw new MirachException(
+                            e.code(),
+                            "cannot tell whether other clusters use the key in store "
+                                    + store
+                                    + ": "
+                                    + e.getMessage(),
+                            e)
+                    .withRemedy(
+                            Stream.of(
+                                            e.remedy(),
+                                            "to destroy any such backups too, add --all-sites")
+                                    .filter(step -> !step.isEmpty())
+                                    .collect(Collectors.joining("; ")));
+        }
+    }
 
-/** Deleted volumes may have had the same name; then only the name of a key tells them apart. */
+    /** Deleted volumes may have had the same name; then only the name of a key tells them apart. */
     private WrappingKey keyOfVolume(String name) {
         Backups all = desk.backups();
         BackupReports reports = desk.reports();

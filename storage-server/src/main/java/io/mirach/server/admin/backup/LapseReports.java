@@ -30,43 +30,64 @@ final class LapseReports {
     }
 
     boolean anyWaits() {
-        return backups.lapses().values().stream().anyMatch(each -> lapses.waiting(each).isPresent());
+        return backups.lapses().values().stream()
+                .anyMatch(each -> lapses.waiting(each).isPresent());
     }
 
     List<Problem> problems() {
         return Stream.concat(
                         backups.lapses().values().stream().flatMap(each -> blocked(each).stream()),
-                        backups.followers().values().stream().flatMap(each -> uncovered(each).stream()))
+                        backups.followers().values().stream()
+                                .flatMap(each -> uncovered(each).stream()))
                 .toList();
     }
 
     private Optional<Problem> blocked(Lapse lapse) {
-        return lapses.obstacle(lapse).map(why -> new Problem(why.code(),
-                "the backups of %s to store %s cannot continue: %s".formatted(
-                        lapses.waiting(lapse).orElseThrow().name(), lapse.store(), why.message()),
-                why.remedy()));
+        return lapses.obstacle(lapse)
+                .map(
+                        why ->
+                                new Problem(
+                                        why.code(),
+                                        "the backups of %s to store %s cannot continue: %s"
+                                                .formatted(
+                                                        lapses.waiting(lapse).orElseThrow().name(),
+                                                        lapse.store(),
+                                                        why.message()),
+                                        why.remedy()));
     }
 
     /** Another cluster's schedule is not taken over: a rehearsal must not write to the store. */
     private Optional<Problem> uncovered(Follower restore) {
-        if (restore.standby() || restore.phase() != Follower.Phase.OVER
-                || Stream.ofNullable(backups.stores().get(restore.store())).noneMatch(BackupStore::writable)) {
+        if (restore.standby()
+                || restore.phase() != Follower.Phase.OVER
+                || Stream.ofNullable(backups.stores().get(restore.store()))
+                        .noneMatch(BackupStore::writable)) {
             return Optional.empty();
         }
-        return plan.image().volumes().find(restore.volumes().get(0))
+        return plan.image()
+                .volumes()
+                .find(restore.volumes().get(0))
                 .filter(Volume::exists)
                 .filter(volume -> volume.name().equals(restore.backups().get(0).volume().name()))
                 .filter(volume -> plan.time().nowMs() - volume.createdAtMs() < RESTORED_WARNING_MS)
                 .filter(volume -> !isCaredFor(volume))
-                .map(volume -> new Problem(ErrorCode.NO_SUCH_BACKUP.name(),
-                        "volume " + volume.name() + " was restored under its old name, and has no backup schedule",
-                        "mirach backup schedule %s --to %s --every 1h --keep 7d".formatted(volume.name(), restore.store())));
+                .map(
+                        volume ->
+                                new Problem(
+                                        ErrorCode.NO_SUCH_BACKUP.name(),
+                                        "volume "
+                                                + volume.name()
+                                                + " was restored under its old name, and has no backup schedule",
+                                        "mirach backup schedule %s --to %s --every 1h --keep 7d"
+                                                .formatted(volume.name(), restore.store())));
     }
 
     private boolean isCaredFor(Volume volume) {
         return !backups.chainsOf(volume.id()).isEmpty()
                 || backups.followerOf(volume.id()).isPresent()
-                || backups.stores().keySet().stream().anyMatch(store -> backups.lapse(volume.id(), store).isPresent())
-                || backups.policies().values().stream().anyMatch(policy -> policy.matches(volume.lifecycle().labels()));
+                || backups.stores().keySet().stream()
+                        .anyMatch(store -> backups.lapse(volume.id(), store).isPresent())
+                || backups.policies().values().stream()
+                        .anyMatch(policy -> policy.matches(volume.lifecycle().labels()));
     }
 }

@@ -35,7 +35,8 @@ public record BackupHealth(
         BackupSummaryView summary,
         List<ChainView> chains,
         Set<UUID> paused,
-        List<BackupPolicyView> policies, List<Problem> unscheduled,
+        List<BackupPolicyView> policies,
+        List<Problem> unscheduled,
         Set<UUID> reverted,
         List<RestoreView> restores,
         List<StandbyView> standbys,
@@ -67,7 +68,8 @@ public record BackupHealth(
                 reports.summary(),
                 reports.chains(),
                 reports.paused(),
-                reports.policies(), reports.unscheduled(),
+                reports.policies(),
+                reports.unscheduled(),
                 reports.revertedSince(nowMs - REVERTED_WARNING_MS),
                 reports.restores(),
                 reports.standbys(),
@@ -95,7 +97,11 @@ public record BackupHealth(
                                 chains.stream()
                                         .filter(this::isPaused)
                                         .flatMap(BackupHealth::pause)),
-                        failing(), reason("BACKUP_UNSCHEDULED", unscheduled.stream().map(why -> new Finding(why.message(), why.remedy()))),
+                        failing(),
+                        reason(
+                                "BACKUP_UNSCHEDULED",
+                                unscheduled.stream()
+                                        .map(why -> new Finding(why.message(), why.remedy()))),
                         reason(
                                 "BACKUP_DAMAGED",
                                 chains.stream()

@@ -1,13 +1,12 @@
 package io.mirach.server.admin.key;
 
-import io.mirach.backup.key.KeyVersion;
-import io.mirach.backup.key.TransitKeys;
-import io.mirach.server.keys.VolumeKeys;
 import io.mirach.admin.backup.ErasureView;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.key.AddMasterKeyRequest;
 import io.mirach.admin.key.MasterKeyView;
 import io.mirach.admin.key.ShredProjectRequest;
+import io.mirach.backup.key.KeyVersion;
+import io.mirach.backup.key.TransitKeys;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
@@ -19,6 +18,7 @@ import io.mirach.server.admin.backup.BackupReports;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.observation.KeyTroubles;
 import io.mirach.server.keys.KeyService;
+import io.mirach.server.keys.VolumeKeys;
 import io.mirach.server.metadata.KeyCommand;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.key.MasterKey;
@@ -58,18 +58,26 @@ public record MasterKeyAdmin(
 
     public MasterKeyView rotate(String name) {
         MasterKey key = key(name);
-WrappedKey sample = join(service.newSample(key.name()));
-key.checked().ifPresent(checked -> requireNewer(sample, checked));
-// A service that was restored from its backup gives other keys the numbers that it has lost.
-join(VolumeKeys.of(leader.wholeImage(), key).unwrapVersions(service));
-return change(name, new KeyCommand.AddMasterKeyVersion(sample)); }
+        WrappedKey sample = join(service.newSample(key.name()));
+        key.checked().ifPresent(checked -> requireNewer(sample, checked));
+        // A service that was restored from its backup gives other keys the numbers that it has
+        // lost.
+        join(VolumeKeys.of(leader.wholeImage(), key).unwrapVersions(service));
+        return change(name, new KeyCommand.AddMasterKeyVersion(sample));
+    }
 
-private static void requireNewer(WrappedKey sample, WrappedKey checked) {
-KeyVersion offered = TransitKeys.versionIn(sample);
-KeyVersion present = TransitKeys.versionIn(checked);
-if (offered.rank() <= present.rank()) {
-throw new MirachException(ErrorCode.CONFLICT, "the nodes' key service offers version %s of %s, and the cluster has %s already".formatted(offered.id(), sample.key(), present.id()))
-.withRemedy("if the service was restored from a backup, bring back its newest copy; if it lags, repeat this with --existing"); } }
+    private static void requireNewer(WrappedKey sample, WrappedKey checked) {
+        KeyVersion offered = TransitKeys.versionIn(sample);
+        KeyVersion present = TransitKeys.versionIn(checked);
+        if (offered.rank() <= present.rank()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "the nodes' key service offers version %s of %s, and the cluster has %s already"
+                                    .formatted(offered.id(), sample.key(), present.id()))
+                    .withRemedy(
+                            "if the service was restored from a backup, bring back its newest copy; if it lags, repeat this with --existing");
+        }
+    }
 
     /** Returns once no placement group admits a user of its volumes. */
     public MasterKeyView disable(String name) {

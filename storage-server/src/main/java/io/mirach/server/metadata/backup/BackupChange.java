@@ -32,7 +32,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = BackupChange.ApplyPolicies.class, name = "apply-policies"),
     @JsonSubTypes.Type(value = BackupChange.Retaining.class, name = "retaining"),
     @JsonSubTypes.Type(value = BackupChange.ExpireDeleted.class, name = "expire-deleted"),
-@JsonSubTypes.Type(value = BackupChange.EndLapses.class, name = "end-lapses"),
+    @JsonSubTypes.Type(value = BackupChange.EndLapses.class, name = "end-lapses"),
     @JsonSubTypes.Type(value = BackupChange.OrderBackup.class, name = "order-backup"),
     @JsonSubTypes.Type(value = BackupChange.Demote.class, name = "demote"),
     @JsonSubTypes.Type(value = BackupChange.Begin.class, name = "begin"),
@@ -43,7 +43,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = BackupChange.VerifyFrozen.class, name = "verify-frozen"),
     @JsonSubTypes.Type(value = BackupChange.OrderSweep.class, name = "order-sweep"),
     @JsonSubTypes.Type(value = BackupChange.Follow.class, name = "follow"),
-@JsonSubTypes.Type(value = BackupChange.RestoreInStep.class, name = "restore-in-step"),
+    @JsonSubTypes.Type(value = BackupChange.RestoreInStep.class, name = "restore-in-step"),
     @JsonSubTypes.Type(value = BackupChange.Promote.class, name = "promote"),
     @JsonSubTypes.Type(value = BackupChange.Reopen.class, name = "reopen"),
     @JsonSubTypes.Type(value = BackupChange.DismissSuccessor.class, name = "dismiss-successor"),
@@ -204,13 +204,21 @@ public sealed interface BackupChange {
     }
 
     /** Gives volumes the schedules that these lapses owe them, and forgets the lapses. */
-record EndLapses(List<String> lapses, long atMs, UUID seed, RuleChange time) implements BackupChange {
-@Override public int level() { return ClusterLevel.SAFE_DEFAULTS; }
+    record EndLapses(List<String> lapses, long atMs, UUID seed, RuleChange time)
+            implements BackupChange {
+        @Override
+        public int level() {
+            return ClusterLevel.SAFE_DEFAULTS;
+        }
 
-@Override public long applyTo(Edit edit) { Lapses.end(edit, this); return 0; }
-}
+        @Override
+        public long applyTo(Edit edit) {
+            Lapses.end(edit, this);
+            return 0;
+        }
+    }
 
-record Unschedule(UUID chain) implements BackupChange {
+    record Unschedule(UUID chain) implements BackupChange {
         @Override
         public long applyTo(Edit edit) {
             ScheduleChanges.unschedule(edit, chain);
@@ -313,15 +321,21 @@ record Unschedule(UUID chain) implements BackupChange {
     }
 
     /** A restore that the {@link GroupInstant} may refuse. Reply: the follower's id. */
-record RestoreInStep(Follow restore, Optional<String> tenant) implements BackupChange {
-@Override public int level() { return ClusterLevel.SAFE_DEFAULTS; }
+    record RestoreInStep(Follow restore, Optional<String> tenant) implements BackupChange {
+        @Override
+        public int level() {
+            return ClusterLevel.SAFE_DEFAULTS;
+        }
 
-@Override public long applyTo(Edit edit) {
-new GroupInstant(edit.backups(), edit.image(), tenant).require(restore.targets().get(0).backup());
-return restore.applyTo(edit); }
-}
+        @Override
+        public long applyTo(Edit edit) {
+            new GroupInstant(edit.backups(), edit.image(), tenant)
+                    .require(restore.targets().get(0).backup());
+            return restore.applyTo(edit);
+        }
+    }
 
-/** Refused unless the standby holds the backups of these numbers. */
+    /** Refused unless the standby holds the backups of these numbers. */
     record Promote(long id, List<Long> numbers, long atMs, UUID seed) implements BackupChange {
         @Override
         public long applyTo(Edit edit) {

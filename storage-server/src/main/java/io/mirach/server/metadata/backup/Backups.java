@@ -35,7 +35,7 @@ public record Backups(
         TreePMap<Long, Schedule> schedules,
         TreePMap<Long, Follower> followers,
         TreePMap<Long, Erasure> erasures,
- TreePMap<String, Lapse> lapses,
+        TreePMap<String, Lapse> lapses,
         Index index) {
 
     public static final Backups NONE =
@@ -48,7 +48,8 @@ public record Backups(
                     TreePMap.empty(),
                     TreePMap.empty(),
                     TreePMap.empty(),
-                    TreePMap.empty(), new Index(TreePMap.empty(), TreePMap.empty(), TreePMap.empty()));
+                    TreePMap.empty(),
+                    new Index(TreePMap.empty(), TreePMap.empty(), TreePMap.empty()));
 
     /**
      * @param chains of a volume
@@ -137,9 +138,10 @@ public record Backups(
     }
 
     public Optional<Lapse> lapse(VolumeId volume, String store) {
-return Optional.ofNullable(lapses.get(Lapse.keyOf(volume, store))); }
+        return Optional.ofNullable(lapses.get(Lapse.keyOf(volume, store)));
+    }
 
-public Optional<Follower> followerOf(VolumeId volume) {
+    public Optional<Follower> followerOf(VolumeId volume) {
         return Optional.ofNullable(index.followers.get(volume)).map(followers::get);
     }
 
@@ -169,7 +171,8 @@ public Optional<Follower> followerOf(VolumeId volume) {
 
     public Backups withNextId(long next) {
         return new Backups(
-                next, policies, stores, keys, chains, schedules, followers, erasures, lapses, index);
+                next, policies, stores, keys, chains, schedules, followers, erasures, lapses,
+                index);
     }
 
     public Backups with(BackupStore store) {
@@ -178,7 +181,8 @@ public Optional<Follower> followerOf(VolumeId volume) {
 
     Backups withStores(TreePMap<String, BackupStore> next) {
         return new Backups(
-                nextId, policies, next, keys, chains, schedules, followers, erasures, lapses, index);
+                nextId, policies, next, keys, chains, schedules, followers, erasures, lapses,
+                index);
     }
 
     public Backups with(BackupPolicy policy) {
@@ -196,7 +200,8 @@ public Optional<Follower> followerOf(VolumeId volume) {
 
     Backups withKeys(TreePMap<String, WrappingKey> next) {
         return new Backups(
-                nextId, policies, stores, next, chains, schedules, followers, erasures, lapses, index);
+                nextId, policies, stores, next, chains, schedules, followers, erasures, lapses,
+                index);
     }
 
     public Backups with(Erasure erasure) {
@@ -208,17 +213,26 @@ public Optional<Follower> followerOf(VolumeId volume) {
                 chains,
                 schedules,
                 followers,
-                erasures.plus(erasure.id(), erasure), lapses, index);
+                erasures.plus(erasure.id(), erasure),
+                lapses,
+                index);
     }
 
-    public Backups with(Lapse lapse) { return withLapses(lapses.plus(lapse.key(), lapse)); }
+    public Backups with(Lapse lapse) {
+        return withLapses(lapses.plus(lapse.key(), lapse));
+    }
 
-Backups without(Lapse lapse) { return withLapses(lapses.minus(lapse.key())); }
+    Backups without(Lapse lapse) {
+        return withLapses(lapses.minus(lapse.key()));
+    }
 
-private Backups withLapses(TreePMap<String, Lapse> next) {
-return new Backups(nextId, policies, stores, keys, chains, schedules, followers, erasures, next, index); }
+    private Backups withLapses(TreePMap<String, Lapse> next) {
+        return new Backups(
+                nextId, policies, stores, keys, chains, schedules, followers, erasures, next,
+                index);
+    }
 
-public Backups with(Chain chain) {
+    public Backups with(Chain chain) {
         return withChains(
                 chains.plus(chain.id(), chain), chain.volume(), own -> own.plus(chain.id()));
     }
@@ -238,7 +252,9 @@ public Backups with(Chain chain) {
                 next,
                 schedules,
                 followers,
-                erasures, lapses, new Index(
+                erasures,
+                lapses,
+                new Index(
                         own.isEmpty() ? index.chains.minus(volume) : index.chains.plus(volume, own),
                         index.schedules,
                         index.followers));
@@ -260,7 +276,9 @@ public Backups with(Chain chain) {
                 chains,
                 schedule.chains().isEmpty() ? schedules.minus(id) : schedules.plus(id, schedule),
                 followers,
-                erasures, lapses, new Index(index.chains, byChain, index.followers));
+                erasures,
+                lapses,
+                new Index(index.chains, byChain, index.followers));
     }
 
     public Backups with(Follower follower) {
@@ -280,7 +298,9 @@ public Backups with(Chain chain) {
                 chains,
                 schedules,
                 followers.plus(follower.id(), follower),
-                erasures, lapses, new Index(index.chains, index.schedules, byVolume));
+                erasures,
+                lapses,
+                new Index(index.chains, index.schedules, byVolume));
     }
 
     Backups without(Follower follower) {
@@ -292,6 +312,8 @@ public Backups with(Chain chain) {
                 chains,
                 schedules,
                 followers.minus(follower.id()),
-                erasures, lapses, with(follower.in(Follower.Phase.OVER)).index);
+                erasures,
+                lapses,
+                with(follower.in(Follower.Phase.OVER)).index);
     }
 }

@@ -152,9 +152,10 @@ public final class Coverage {
 
     /** What an administrator must fix before a volume's policies can schedule it in that store. */
     public Optional<Problem> obstacle(Volume volume, String store) {
-return obstacle(volume, store, Objects.requireNonNull(wanted(volume).get(store)).rules()); }
+        return obstacle(volume, store, Objects.requireNonNull(wanted(volume).get(store)).rules());
+    }
 
-Optional<Problem> obstacle(Volume volume, String store, List<BackupRule> rules) {
+    Optional<Problem> obstacle(Volume volume, String store, List<BackupRule> rules) {
         List<WrappingKey> own = volumeKeys.getOrDefault(volume.id(), List.of());
         if (own.stream().noneMatch(key -> key.serves(volume))) {
             // Else its data would return to the store, under the project's key.
@@ -170,7 +171,7 @@ Optional<Problem> obstacle(Volume volume, String store, List<BackupRule> rules) 
                         "mirach key create --project " + volume.project());
             }
         }
-        
+
         return refusal(() -> ScheduleChanges.requireFit(backups.store(store), rules));
     }
 

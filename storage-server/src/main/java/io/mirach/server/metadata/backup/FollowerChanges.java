@@ -47,10 +47,14 @@ public final class FollowerChanges {
         edit.set(edit.backups().with(follower));
         for (VolumeId volume : follower.volumes()) {
             // In the followed store, only a promotion may begin a chain.
-edit.backups().chainsOf(volume).stream().filter(chain -> !chain.store().equals(order.store())).forEach(chain -> Lapses.note(edit, chain));
-edit.backups().lapse(volume, order.store()).ifPresent(lapse -> edit.set(edit.backups().without(lapse)));
-edit.backups().chainsOf(volume).forEach(chain -> ScheduleChanges.end(edit, chain.id()));
-Lapses.inherit(edit, edit.volume(volume));
+            edit.backups().chainsOf(volume).stream()
+                    .filter(chain -> !chain.store().equals(order.store()))
+                    .forEach(chain -> Lapses.note(edit, chain));
+            edit.backups()
+                    .lapse(volume, order.store())
+                    .ifPresent(lapse -> edit.set(edit.backups().without(lapse)));
+            edit.backups().chainsOf(volume).forEach(chain -> ScheduleChanges.end(edit, chain.id()));
+            Lapses.inherit(edit, edit.volume(volume));
         }
         return id;
     }

@@ -47,7 +47,9 @@ public record GroupInstant(Backups backups, ClusterImage image, Optional<String>
                                 mate.volume().name(),
                                 theirs),
                 partner(mate.backup(), wanted)
-                                .map(any -> "restore the same instant with --at " + theirs + "; ").orElse("") + "if the volumes are not used together, add --alone");
+                                .map(any -> "restore the same instant with --at " + theirs + "; ")
+                                .orElse("")
+                        + "if the volumes are not used together, add --alone");
     }
 
     /** The oldest first. A failed restore has left no volume. */

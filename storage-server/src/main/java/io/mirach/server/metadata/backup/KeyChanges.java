@@ -173,7 +173,7 @@ final class KeyChanges {
                 keys.stream().map(WrappingKey::name).collect(Collectors.toCollection(TreeSet::new));
         names.addAll(masterKeys);
         order.volume().ifPresent(volume -> Lapses.forget(edit, volume));
-List<Erasure.Erased> chains = new ArrayList<>();
+        List<Erasure.Erased> chains = new ArrayList<>();
         for (Chain chain : all.chains().values()) {
             if (names.contains(chain.terms().key())) {
                 chains.add(
@@ -184,7 +184,7 @@ List<Erasure.Erased> chains = new ArrayList<>();
                                 chain.terms().key(),
                                 chain.kept().size()));
                 Lapses.forget(edit, chain.volume());
-edit.tries(() -> renewIfMoved(edit, chain, order));
+                edit.tries(() -> renewIfMoved(edit, chain, order));
                 ScheduleChanges.end(edit, chain.id());
                 edit.change(chain.id(), Chain.Draft::remove);
             }

@@ -99,8 +99,7 @@ public final class Lapses {
 
     private static void handOn(Edit edit, VolumeId source, VolumeId heir, String store) {
         Backups all = edit.backups();
-        Optional<Lapse> owed =
-                ofSchedule(all, source, store).or(() -> all.lapse(source, store));
+        Optional<Lapse> owed = ofSchedule(all, source, store).or(() -> all.lapse(source, store));
         if (owed.isEmpty()) {
             return;
         }

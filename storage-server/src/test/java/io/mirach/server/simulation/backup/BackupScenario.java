@@ -131,8 +131,8 @@ public final class BackupScenario {
         sometimes(1, stage.officer::mislay);
         sometimes(5, onDisk(volumes::rename));
         sometimes(2, onDisk(volumes::delete));
-sometimes(3, onDisk(volumes::trashAndReturn));
-sometimes(3, restores::groupOneByOne);
+        sometimes(3, onDisk(volumes::trashAndReturn));
+        sometimes(3, restores::groupOneByOne);
         sometimes(2, onDisk(volumes::resize));
         sometimes(2, onDisk(disk -> volumes.schedule(disk, true)));
         sometimes(2, onDisk(volumes::unschedule));

@@ -142,6 +142,8 @@ record DeletionSteps(
     }
 
     private void pass(Site site, long ms) {
+        // A reversion may have started them again, and they would back up for all those days.
+        stage.hostsOf(stage.other(site)).forEach(WorkerHost::stop);
         retention.skip(site, ms);
         stage.world.pause(3 * World.SECOND);
     }

@@ -1,9 +1,5 @@
 package io.mirach.server.simulation.backup;
 
-import io.mirach.admin.backup.KeyView;
-import io.mirach.admin.backup.KeyCheckRequest;
-import io.mirach.admin.backup.ErasureRequest;
-import java.util.HexFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +7,9 @@ import io.mirach.admin.backup.AddStoreRequest;
 import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.BackupScheduleRequest;
 import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.ErasureRequest;
+import io.mirach.admin.backup.KeyCheckRequest;
+import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.PromoteRequest;
 import io.mirach.admin.backup.PromotionView;
 import io.mirach.admin.backup.RestoreView;
@@ -32,6 +31,7 @@ import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.simulation.world.World;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -92,7 +92,9 @@ public final class FailoverStories {
                         FailoverStories::aHalfPublishedSetIsReported,
                         FailoverStories
                                 ::aPromotionWithoutAKeyIsReportedAtBothSitesEvenAfterARecovery,
-                        FailoverStories::aWorkersOwnKeyFileIsNoCopy, FailoverStories::neitherSiteShredsTheKeyThatBothUse, FailoverStories::aRestoreGoesToTheWorkerThatHasTheKey);
+                        FailoverStories::aWorkersOwnKeyFileIsNoCopy,
+                        FailoverStories::neitherSiteShredsTheKeyThatBothUse,
+                        FailoverStories::aRestoreGoesToTheWorkerThatHasTheKey);
         for (int i = 0; i < stories.size(); i++) {
             FailoverStories sites = new FailoverStories(world, folder.resolve("story-" + i));
             stories.get(i).accept(sites);
@@ -105,23 +107,50 @@ public final class FailoverStories {
     }
 
     private void aWorkersOwnKeyFileIsNoCopy() {
-KeyView key = east.keys().keys().get(0);
-Consumer<KeyFiles> check = files -> east.keys().check(key.name(), new KeyCheckRequest(HexFormat.of().formatHex(files.unwrap(key.sample().orElseThrow())), files.identityOf(key.name())));
-for (WorkerHost host : stage.hostsOf(east)) {
-assertThatThrownBy(() -> check.accept(new KeyFiles(host.keys))).hasMessageContaining("key file of backup worker " + host); }
-check.accept(stage.officer.checkedCopy); }
+        KeyView key = east.keys().keys().get(0);
+        Consumer<KeyFiles> check =
+                files ->
+                        east.keys()
+                                .check(
+                                        key.name(),
+                                        new KeyCheckRequest(
+                                                HexFormat.of()
+                                                        .formatHex(
+                                                                files.unwrap(
+                                                                        key.sample()
+                                                                                .orElseThrow())),
+                                                files.identityOf(key.name())));
+        for (WorkerHost host : stage.hostsOf(east)) {
+            assertThatThrownBy(() -> check.accept(new KeyFiles(host.keys)))
+                    .hasMessageContaining("key file of backup worker " + host);
+        }
+        check.accept(stage.officer.checkedCopy);
+    }
 
-private void neitherSiteShredsTheKeyThatBothUse() {
-west.standbys().promote(standby, PLAIN);
-stage.await(west, () -> west.reports().chains().stream().anyMatch(each -> each.backups() > 0));
-Optional<String> project = Optional.of("default");
-for (Site site : stage.sites) {
-assertThatThrownBy(() -> site.keys().orderErasure(new ErasureRequest(project, Optional.empty(), false))).hasMessageContaining("another cluster's backups");
-assertThat(site.backups().erasures()).isEmpty(); }
-stage.ledger.all().forEach(backup -> backup.removed = true);
-assertThat(west.keys().orderErasure(new ErasureRequest(project, Optional.empty(), true)).keys()).hasSize(1); }
+    private void neitherSiteShredsTheKeyThatBothUse() {
+        west.standbys().promote(standby, PLAIN);
+        stage.await(
+                west, () -> west.reports().chains().stream().anyMatch(each -> each.backups() > 0));
+        Optional<String> project = Optional.of("default");
+        for (Site site : stage.sites) {
+            assertThatThrownBy(
+                            () ->
+                                    site.keys()
+                                            .orderErasure(
+                                                    new ErasureRequest(
+                                                            project, Optional.empty(), false)))
+                    .hasMessageContaining("another cluster's backups");
+            assertThat(site.backups().erasures()).isEmpty();
+        }
+        stage.ledger.all().forEach(backup -> backup.removed = true);
+        assertThat(
+                        west.keys()
+                                .orderErasure(new ErasureRequest(project, Optional.empty(), true))
+                                .keys())
+                .hasSize(1);
+    }
 
-private Disk create(Site site, String name) {
+    private Disk create(Site site, String name) {
         site.log(
                 TestRecords.createVolume(
                         name,
@@ -447,7 +476,8 @@ private Disk create(Site site, String name) {
                                             Optional.of(name),
                                             Optional.empty(),
                                             Optional.empty(),
-                                            false, false))
+                                            false,
+                                            false))
                             .id();
             stage.world.pause(70 * World.SECOND);
             assertThat(west.reports().restore(id).state()).isEqualTo(RestoreView.State.DONE);

@@ -90,7 +90,10 @@ final class KeyOfficer {
         stage.world.trace("checks " + key.name() + " at " + site);
         copy(key.name(), checkedCopy);
         byte[] plain = checkedCopy.unwrap(key.sample().orElseThrow());
-        site.keys().check(key.name(), new KeyCheckRequest(HexFormat.of().formatHex(plain), Optional.empty()));
+        site.keys()
+                .check(
+                        key.name(),
+                        new KeyCheckRequest(HexFormat.of().formatHex(plain), Optional.empty()));
     }
 
     /** A reverted site may remember only the check of a version that is retired. */

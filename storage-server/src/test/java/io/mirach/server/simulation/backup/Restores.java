@@ -76,21 +76,55 @@ final class Restores {
     }
 
     /** Restores two volumes of a group one by one. The second is asked for at any instant. */
-void groupOneByOne(Site site) {
-stage.anyOf(ledger.promised().stream().filter(each -> each.set.size() > 1).toList()).ifPresent(first -> {
-Taken mate = world.oneOf(first.set.stream().filter(each -> !each.equals(first)).toList());
-List<Taken> choices = ledger.promised().stream().filter(each -> each.id.chain().equals(mate.id.chain())).toList();
-stage.anyOf(choices).ifPresent(second -> restoreBoth(site, first, second)); });
-}
+    void groupOneByOne(Site site) {
+        stage.anyOf(ledger.promised().stream().filter(each -> each.set.size() > 1).toList())
+                .ifPresent(
+                        first -> {
+                            Taken mate =
+                                    world.oneOf(
+                                            first.set.stream()
+                                                    .filter(each -> !each.equals(first))
+                                                    .toList());
+                            List<Taken> choices =
+                                    ledger.promised().stream()
+                                            .filter(each -> each.id.chain().equals(mate.id.chain()))
+                                            .toList();
+                            stage.anyOf(choices)
+                                    .ifPresent(second -> restoreBoth(site, first, second));
+                        });
+    }
 
-private void restoreBoth(Site site, Taken first, Taken second) {
-String copy = "copy-" + stage.nextNumber();
-if (!stage.tries("restore first of group", first + " at " + site, () -> restoreAs(copy, site, first.id.chain().toString(), Optional.empty(), Optional.of(first.id.number())))) { return; }
-stage.tries("restore second of group", second + " at " + site, () -> new Entitlement(ledger, site).requireOneInstant(List.of(first, restore(site, second.id.chain().toString(), Optional.empty(), Optional.of(second.id.number())))));
-ledger.delete(site, site.idOf(copy));
-}
+    private void restoreBoth(Site site, Taken first, Taken second) {
+        String copy = "copy-" + stage.nextNumber();
+        if (!stage.tries(
+                "restore first of group",
+                first + " at " + site,
+                () ->
+                        restoreAs(
+                                copy,
+                                site,
+                                first.id.chain().toString(),
+                                Optional.empty(),
+                                Optional.of(first.id.number())))) {
+            return;
+        }
+        stage.tries(
+                "restore second of group",
+                second + " at " + site,
+                () ->
+                        new Entitlement(ledger, site)
+                                .requireOneInstant(
+                                        List.of(
+                                                first,
+                                                restore(
+                                                        site,
+                                                        second.id.chain().toString(),
+                                                        Optional.empty(),
+                                                        Optional.of(second.id.number())))));
+        ledger.delete(site, site.idOf(copy));
+    }
 
-private Optional<Long> timeNear(Taken backup) {
+    private Optional<Long> timeNear(Taken backup) {
         return Optional.of(backup.atMs + world.oneOf(List.of(-1, 0, 5_000, 30_000)))
                 .filter(atMs -> atMs < Scheduler.wallTimeMs() && world.chance(0.4));
     }
@@ -102,12 +136,14 @@ private Optional<Long> timeNear(Taken backup) {
     /** Returns the backup that Mirach says it chose, whose bytes the new volume had. */
     private Taken restore(Site site, String source, Optional<Long> atMs, Optional<Long> number) {
         String copy = "copy-" + stage.nextNumber();
-Taken given = restoreAs(copy, site, source, atMs, number);
-ledger.delete(site, site.idOf(copy));
-return given; }
+        Taken given = restoreAs(copy, site, source, atMs, number);
+        ledger.delete(site, site.idOf(copy));
+        return given;
+    }
 
-private Taken restoreAs(String copy, Site site, String source, Optional<Long> atMs, Optional<Long> number) {
-RestoreView begun =
+    private Taken restoreAs(
+            String copy, Site site, String source, Optional<Long> atMs, Optional<Long> number) {
+        RestoreView begun =
                 site.restores()
                         .restore(
                                 new BackupRestoreRequest(

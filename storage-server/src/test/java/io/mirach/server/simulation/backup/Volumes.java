@@ -1,16 +1,12 @@
 package io.mirach.server.simulation.backup;
 
-import io.mirach.model.VolumeId;
-import io.mirach.server.metadata.backup.Chain;
-import io.mirach.server.metadata.backup.Schedule;
-import java.util.Set;
-import java.util.stream.Collectors;
 import io.mirach.admin.backup.BackupPolicyRequest;
 import io.mirach.admin.backup.BackupScheduleRequest;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.KeyView;
 import io.mirach.model.Block;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -18,12 +14,16 @@ import io.mirach.server.TestRecords;
 import io.mirach.server.admin.backup.ChainAdmin;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.simulation.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** What users do with volumes, their schedules and their backups. */
 final class Volumes {
@@ -190,22 +190,60 @@ final class Volumes {
     }
 
     /** A deletion by mistake. The volume's backups must continue, with those of its group. */
-void trashAndReturn(Disk disk) {
-Site site = disk.site;
-Optional<Schedule> before = site.backups().schedulesOf(disk.id).stream().filter(each -> each.policies().isEmpty()).findFirst();
-Set<VolumeId> group = before.map(each -> volumesOf(site, each)).orElse(Set.of());
-if (!stage.tries("trash", disk, () -> site.log(new VolumeCommand.TrashVolume(disk.id, true, Scheduler.wallTimeMs(), 3_600_000)))) { return; }
-if (!stage.tries("return from trash", disk, () -> site.log(new VolumeCommand.RestoreVolume(disk.id, disk.name())))) { disk.end(); return; }
-disk.reported = false;
-if (before.isEmpty() || before.get().demoted()) { return; }
-stage.run("continue after trash", disk, () -> stage.isHealthy(site) && site.reports().unscheduled().isEmpty(),
-() -> stage.await(site, () -> site.backups().schedulesOf(disk.id).stream().anyMatch(now -> now.rules().equals(before.get().rules()) && volumesOf(site, now).containsAll(group))));
-}
+    void trashAndReturn(Disk disk) {
+        Site site = disk.site;
+        Optional<Schedule> before =
+                site.backups().schedulesOf(disk.id).stream()
+                        .filter(each -> each.policies().isEmpty())
+                        .findFirst();
+        Set<VolumeId> group = before.map(each -> volumesOf(site, each)).orElse(Set.of());
+        if (!stage.tries(
+                "trash",
+                disk,
+                () ->
+                        site.log(
+                                new VolumeCommand.TrashVolume(
+                                        disk.id, true, Scheduler.wallTimeMs(), 3_600_000)))) {
+            return;
+        }
+        if (!stage.tries(
+                "return from trash",
+                disk,
+                () -> site.log(new VolumeCommand.RestoreVolume(disk.id, disk.name())))) {
+            disk.end();
+            return;
+        }
+        disk.reported = false;
+        if (before.isEmpty() || before.get().demoted()) {
+            return;
+        }
+        stage.run(
+                "continue after trash",
+                disk,
+                () -> stage.isHealthy(site) && site.reports().unscheduled().isEmpty(),
+                () ->
+                        stage.await(
+                                site,
+                                () ->
+                                        site.backups().schedulesOf(disk.id).stream()
+                                                .anyMatch(
+                                                        now ->
+                                                                now.rules()
+                                                                                .equals(
+                                                                                        before.get()
+                                                                                                .rules())
+                                                                        && volumesOf(site, now)
+                                                                                .containsAll(
+                                                                                        group))));
+    }
 
-private static Set<VolumeId> volumesOf(Site site, Schedule schedule) {
-return site.backups().chainsOf(schedule).stream().map(Chain::volume).collect(Collectors.toSet()); }
+    private static Set<VolumeId> volumesOf(Site site, Schedule schedule) {
+        return site.backups().chainsOf(schedule).stream()
+                .map(Chain::volume)
+                .collect(Collectors.toSet());
+    }
 
-/** Alone, or with some others, which leave their sets. */
+    /** Alone, or with some others, which leave their sets. */
     void schedule(Disk disk, boolean newChain) {
         List<Disk> set =
                 ledger.disksOf(disk.site).stream()

@@ -83,7 +83,8 @@ final class Orders {
         api.checkKey(
                 key.name(),
                 new KeyCheckRequest(
-                        HexFormat.of().formatHex(keys.unwrap(key.sample().orElseThrow())), Optional.empty()));
+                        HexFormat.of().formatHex(keys.unwrap(key.sample().orElseThrow())),
+                        Optional.empty()));
         chains =
                 schedule(OFTEN).stream()
                         .sorted(Comparator.comparing(ChainView::volume))
@@ -142,8 +143,10 @@ final class Orders {
                             Optional.of(backup.number()),
                             Optional.of(name),
                             Optional.empty(),
-                            Optional.empty(), false, true));
-} catch (MirachException e) {
+                            Optional.empty(),
+                            false,
+                            true));
+        } catch (MirachException e) {
             if (Set.of(ErrorCode.BACKUP_DAMAGED, ErrorCode.NO_SUCH_BACKUP).contains(e.code())
                     && numbers(api.backups(backup.chain())).contains(backup.number())) {
                 throw new ChaosException(backup + " is listed, but cannot be restored: " + e, e);

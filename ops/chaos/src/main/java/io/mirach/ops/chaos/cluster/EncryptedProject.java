@@ -1,6 +1,5 @@
 package io.mirach.ops.chaos.cluster;
 
-import java.util.Optional;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.key.AddMasterKeyRequest;
@@ -18,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.NullMarked;
 
@@ -102,7 +102,9 @@ final class EncryptedProject implements AutoCloseable {
         keys.change(
                 MasterKeyCalls.check(
                         name,
-                        new KeyCheckRequest(HexFormat.of().formatHex(vault().unwrap(sample)), Optional.empty())));
+                        new KeyCheckRequest(
+                                HexFormat.of().formatHex(vault().unwrap(sample)),
+                                Optional.empty())));
         keys.change(MasterKeyCalls.encrypt(VolumeLabels.DEFAULT_PROJECT));
     }
 

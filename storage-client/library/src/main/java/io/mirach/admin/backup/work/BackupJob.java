@@ -34,7 +34,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(BackupJob.ListKeys.class),
     @JsonSubTypes.Type(BackupJob.WrapSample.class),
     @JsonSubTypes.Type(BackupJob.HasKeyFile.class),
-@JsonSubTypes.Type(BackupJob.MissKey.class)
+    @JsonSubTypes.Type(BackupJob.MissKey.class)
 })
 public sealed interface BackupJob {
     /**
@@ -269,8 +269,8 @@ public sealed interface BackupJob {
     record ListKeys(BackupStore store, Optional<UUID> after, int limit) implements BackupJob {}
 
     /** Answered with whether that is the worker's own file of the key. From level 7 on. */
-record HasKeyFile(String key, String file) implements BackupJob {}
+    record HasKeyFile(String key, String file) implements BackupJob {}
 
-/** Answered with what the key's holder says. Fails if that still has the key. */
+    /** Answered with what the key's holder says. Fails if that still has the key. */
     record MissKey(String key) implements BackupJob {}
 }

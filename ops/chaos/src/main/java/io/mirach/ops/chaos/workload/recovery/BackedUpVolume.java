@@ -109,7 +109,9 @@ final class BackedUpVolume {
                         Optional.empty());
         KeyView key = orders.ask("new key", () -> api.addKey(request));
         String proof = HexFormat.of().formatHex(files.unwrap(key.sample().orElseThrow()));
-        orders.ask("key check", () -> api.checkKey(key.name(), new KeyCheckRequest(proof, Optional.empty())));
+        orders.ask(
+                "key check",
+                () -> api.checkKey(key.name(), new KeyCheckRequest(proof, Optional.empty())));
     }
 
     /** The next backup is due immediately, and would expire the one from before. */
@@ -204,7 +206,11 @@ final class BackedUpVolume {
                         volume,
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(name), Optional.empty(), Optional.empty(), false, false);
+                        Optional.of(name),
+                        Optional.empty(),
+                        Optional.empty(),
+                        false,
+                        false);
         await(
                 "the restore of " + name,
                 () ->
