@@ -237,7 +237,7 @@ final class Driver {
                                                                 new NamedVolume(
                                                                         name, only(found.id())),
                                                                 new VolumeAdmin.Deletion(
-                                                                        true, false, false, true),
+                                                                        false, false, false, true),
                                                                 Optional.empty(),
                                                                 Optional.empty())));
     }

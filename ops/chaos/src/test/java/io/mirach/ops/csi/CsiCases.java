@@ -30,6 +30,7 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.PlatformClient;
+import io.mirach.admin.TrashedView;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.IoLimits;
 import io.mirach.model.VolumeLabels;
@@ -258,11 +259,32 @@ public abstract class CsiCases {
 
         csi.call(dropping(second.getSnapshotId()));
         csi.call(deletion(restored.getVolumeId()));
-        await().atMost(LIMIT)
-                .until(
-                        () ->
-                                cluster.root().trash().stream()
-                                        .noneMatch(each -> each.name().equals(volume)));
+        assertThat(trashed()).contains(volume, restored.getVolumeId());
+    }
+
+    private List<String> trashed() {
+        return cluster.root().trash().stream().map(TrashedView::name).toList();
+    }
+
+    @Test
+    void aDeletedVolumeIsInTheTrashUnlessThatIsFull() {
+        String name = volume("mistaken");
+        long id = cluster.root().volume(name).id();
+        csi.call(deletion(name));
+        csi.call(deletion(name));
+        assertThat(volume("mistaken")).isEqualTo(name);
+        assertThat(cluster.root().volume(name).id()).isNotEqualTo(id);
+
+        cluster.asRoot(1, "project set k8s --max-trash 1MiB");
+        try {
+            csi.call(deletion(name));
+        } finally {
+            cluster.asRoot(1, "project set k8s --max-trash none");
+        }
+        await().atMost(LIMIT).until(() -> trashed().stream().filter(name::equals).count() == 1);
+        cluster.asRoot(1, "trash restore " + name);
+        assertThat(cluster.root().volume(name).id()).isEqualTo(id);
+        csi.call(deletion(name));
     }
 
     @Test

@@ -32,6 +32,7 @@ import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesRequest;
 import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesResponse;
 import io.mirach.ops.csi.wire.VolumeCapability;
 import io.mirach.ops.csi.wire.VolumeContentSource;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.HashMap;
 import java.util.List;
@@ -39,9 +40,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates, expands and deletes volumes. */
 record Volumes(Cluster cluster, Turns turns, Patience patience) {
+    private static final Logger LOG = LoggerFactory.getLogger(Volumes.class);
     // Not the parent in the volume's view: that goes when a clone is flattened.
     private static final String SOURCE_TAG = "csi-source";
     static final String NAME_TAG = "csi-name";
@@ -239,9 +243,22 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                         client -> {
                             // For its id.
                             client.volume(name);
-                            new PlatformClient(client).deleteKeepingSnapshots(name, true);
+                            trash(new PlatformClient(client), name);
                         });
             }
+        }
+    }
+
+    /** A full trash must not keep a claim's volume, and its quota, for days. */
+    private static void trash(PlatformClient client, String name) {
+        try {
+            client.deleteKeepingSnapshots(name, false);
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.OVER_QUOTA) {
+                throw e;
+            }
+            client.deleteKeepingSnapshots(name, true);
+            LOG.warn("Deleted volume {} permanently: {}", name, e.getMessage());
         }
     }
 
