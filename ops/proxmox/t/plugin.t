@@ -7,6 +7,7 @@
 
 use v5.36;
 
+use File::Temp qw(tempdir);
 use JSON::PP qw(decode_json encode_json);
 use Test::More import => ['!subtest'];
 
@@ -27,6 +28,20 @@ my $scfg = {
     'mirach-token-file' => setting('MIRACH_TOKEN_FILE'),
     'mirach-ca-file' => setting('MIRACH_CA'),
 };
+
+# Returns the file system of a new Proxmox cluster. Only its node `lost` is offline.
+sub proxmox_cluster () {
+    my $folder = tempdir(DIR => '/tmp', CLEANUP => 1);
+    my %nodes = (lost => { online => 0, ip => '127.0.0.2' }, rebooted => { online => 1, ip => '127.0.0.3' });
+    my %files = ('.members' => encode_json({ cluster => { name => 'pve', quorate => 1 }, nodelist => \%nodes }), 'pve-root-ca.pem' => $folder);
+    for my $name (keys %files) {
+        open my $file, '>', "$folder/$name" or die "cannot write $name: $!";
+        print {$file} $files{$name};
+    }
+    return $folder;
+}
+
+$PVE::Storage::Custom::Mirach::Cluster::FOLDER = proxmox_cluster();
 
 # Arguments choose among them by name.
 sub subtest ($name, $tests) { return (!@ARGV || grep { $_ eq $name } @ARGV) && Test::More::subtest($name, $tests) }
@@ -104,6 +119,24 @@ subtest 'snapshots and templates' => sub {
     is_deeply disks(), [], 'a template goes before its clones';
 };
 
+subtest 'two Proxmox clusters of one name' => sub {
+    my ($theirs, $old) = map { $plugin->alloc_image($store, $scfg, 110, 'raw', undef, 1024) } 1, 2;
+    $plugin->volume_snapshot($scfg, $store, $theirs, 'one');
+    api(POST => "volumes/$store.$old/settings", { labels => { untag => ['pve-cluster'] } });
+    {
+        local $PVE::Storage::Custom::Mirach::Cluster::FOLDER = my $folder = proxmox_cluster();
+        is $plugin->alloc_image($store, $scfg, 110, 'raw', undef, 1024), 'vm-110-disk-2', 'take different names';
+        is_deeply disks(110), [map {"$store:vm-110-disk-$_"} 1, 2], 'list their own and untagged disks';
+        like refusal(sub { $plugin->$_($store, $scfg, $theirs) }), qr/belongs to/, $_ for qw(free_image activate_volume create_base);
+        like refusal(sub { $plugin->$_($scfg, $store, $theirs, 'one') }), qr/belongs to/, $_
+            for qw(volume_snapshot volume_snapshot_delete volume_snapshot_rollback volume_size_info);
+        like refusal(sub { $plugin->$_($scfg, $store, $theirs, 1 << 21) }), qr/belongs to/, $_ for qw(volume_resize clone_image);
+        $plugin->volume_resize($scfg, $store, $old, 2 << 20, 0);
+        $plugin->free_image($store, $scfg, 'vm-110-disk-2');
+    }
+    $plugin->free_image($store, $scfg, $_) for $theirs, $old;
+};
+
 subtest 'a pool' => sub {
     plan skip_all => 'MIRACH_POOL is not set' if !$ENV{MIRACH_POOL};
     my $pooled = { %$scfg, 'mirach-pool' => $ENV{MIRACH_POOL} };
@@ -153,15 +186,17 @@ subtest 'a disk in use' => sub {
     my $name = $plugin->alloc_image($store, $scfg, 103, 'raw', undef, 8192);
     my $path = $plugin->path($scfg, $name, $store);
     my %gateway = map { $_->{state} => $_->{name} } api(GET => 'gateways')->@*;
+    api(POST => "volumes/$store.$name/settings", { labels => { tags => { 'pve-shared' => 'yes' } } });
     my sub order ($host, $state) {
-        api(POST => "volumes/$store.$name/hosts", { host => $host, mode => 'SHARED', gateways => [$gateway{$state}] });
+        my %where = (gateways => [$gateway{$state}], addresses => [$state eq 'DOWN' ? '127.0.0.2' : '127.0.0.3']);
+        api(POST => "volumes/$store.$name/hosts", { host => $host, mode => 'SHARED', %where });
     }
     order('nqn.dead', 'DOWN');
     order('nqn.rebooted', 'UP');
     my $late = given_up(sub { $plugin->activate_volume($store, $scfg, $name) });
     $plugin->activate_volume($store, $scfg, $name);
     my @others = grep { !/:uuid:/ } map { $_->{host} } api(GET => "volumes/$store.$name")->{hosts}->@*;
-    is_deeply \@others, ['nqn.rebooted'], 'is taken only from hosts whose gateway is down';
+    is_deeply \@others, ['nqn.rebooted'], 'is taken only from nodes that are offline';
     order('nqn.dead', 'DOWN');
     is $late->(), 412, 'a late withdrawal spares the next order';
     contents($name, 'first');

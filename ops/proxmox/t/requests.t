@@ -15,7 +15,7 @@ use lib "$here/lib", "$here/..";
 use PVE::Storage::Custom::MirachPlugin;
 
 my $plugin = 'PVE::Storage::Custom::MirachPlugin';
-my $root = $PVE::Storage::Custom::MirachPlugin::ROOT = tempdir(DIR => '/tmp', CLEANUP => 1);
+my $root = $PVE::Storage::Custom::Mirach::Api::ROOT = tempdir(DIR => '/tmp', CLEANUP => 1);
 local $ENV{PATH} = "$root:/usr/bin";
 delete @ENV{qw(IFS CDPATH ENV BASH_ENV)};
 

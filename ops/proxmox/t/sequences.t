@@ -27,7 +27,7 @@ require "$here/stubs.pl" if $real;
 require PVE::Storage::Custom::MirachPlugin;
 PVE::Storage::Custom::MirachPlugin->register if $real;
 require PVE::Storage;
-{ no warnings 'once'; $PVE::Storage::Custom::MirachPlugin::ROOT = $root }
+{ no warnings 'once'; $PVE::Storage::Custom::Mirach::Api::ROOT = $root }
 
 my @stores = my ($store, $odd_store) = ("pve$$", "Pve.$$-" . 'x' x 60);
 my %scfg = map { setting($_->[1]) ? ("mirach-$_->[0]" => setting($_->[1])) : () }

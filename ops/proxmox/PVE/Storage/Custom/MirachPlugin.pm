@@ -7,24 +7,25 @@ use v5.36;
 
 use Digest::SHA qw(sha256_hex);
 use File::Path qw(make_path);
-use HTTP::Tiny;
-use JSON::PP qw(decode_json encode_json);
+use JSON::PP ();
 use List::Util qw(all any first max min);
 use Time::HiRes qw(sleep time);
 
+use PVE::Storage::Custom::Mirach::Api qw($PATIENCE_SECONDS $ROOT abortable call first_line mirach set_link);
+use PVE::Storage::Custom::Mirach::Cluster qw(cluster_id lasting_cluster_id node_of used_disks);
+use PVE::Storage::Custom::Mirach::Streams qw(volume_export volume_import);
+
 use parent qw(PVE::Storage::Plugin);
 
-# The folder with /dev, /etc and /run, for tests.
-our $ROOT = '';
-
 my $MIB = 1 << 20;
-my $PATIENCE_SECONDS = 90;
-my $READ_SECONDS = 3;
-my $CHANGE_SECONDS = 20;
 my $RENEWAL_SECONDS = 3600;
+my $CLAIMS_PER_STATUS = 20;
 
-# When this process last renewed the token of each storage, and the hints that it could not write.
-my (%renewed, %answering);
+# When this process last renewed the token and claimed the disks of each storage.
+my (%renewed, %claimed);
+
+# Whether lists include the disks of other Proxmox clusters.
+our $WITH_FOREIGN;
 
 sub api (@) { return min(PVE::Storage::APIVER(), 15) }
 
@@ -85,6 +86,18 @@ my sub name_tag ($storeid, @volnames) {
     return @shortened ? ('pve-name' => "@shortened") : ();
 }
 
+# Empty for a volume that is no disk of that storage.
+my sub volname_of ($storeid, $volume) {
+    my $name = first { volume_name($storeid, $_) eq $volume->{name} } split(' ', $volume->{labels}{tags}{'pve-name'} // ''),
+        $volume->{name} =~ s/\A\Q$storeid\E\.//r =~ s/\.([a-z])/\u$1/gr;
+    return ($name // '') =~ /\A(?:vm|base)-\d+-/ ? $name : '';
+}
+
+# Names are the same in each Proxmox cluster, so a tag says whose a disk is. One from before the tag is anybody's.
+my sub cluster_tag () { return map { $_ ? ('pve-cluster' => $_) : () } lasting_cluster_id() }
+
+my sub is_foreign ($volume, $id = cluster_id()) { return ($volume->{labels}{tags}{'pve-cluster'} // $id) ne $id }
+
 # What `mirach map` takes.
 my sub disk_name ($storeid, $volname, $snap) {
     return join '@', volume_name($storeid, $volname), $snap ? snapshot_name($snap) : ();
@@ -116,91 +129,24 @@ sub path ($class, $scfg, $volname, $storeid, $snapname = undef) {
     return wantarray ? ($path, $vmid, $type) : $path;
 }
 
-# ---- the API and the program ----
-
-my sub set_link ($link, $target) {
-    make_path($link =~ s{/[^/]+\z}{}r, { error => \my $ignored });
-    return symlink($target, "$link~$$") && rename("$link~$$", $link);
-}
-
-# Proxmox starts a process for each task, so a link tells the others which endpoint answers.
-my sub hint ($scfg) { return "$ROOT/run/mirach-pve/" . (sha256_hex($scfg->{'mirach-endpoints'}) =~ /(\w{32})/)[0] }
-
-# Begins with the one that answered last, and ends with those that had failed before it.
-my sub endpoints ($scfg) {
-    my @all = map { /\A([\w.:\[\]-]+)\z/ ? "$1" : die "not an endpoint: '$_'\n" } split /\s*,\s*/, $scfg->{'mirach-endpoints'};
-    my $last = $answering{ hint($scfg) } // readlink(hint($scfg)) // '';
-    my $at = (first { $all[$_] eq $last } keys @all) // 0;
-    return @all[$at .. $#all, 0 .. $at - 1];
-}
-
-# Proxmox aborts a task, or work whose lock expires, by a signal handler that dies. HTTP::Tiny would catch that, and
-# report a failed request, which is retried.
-my sub abortable ($work) {
-    my @signals = grep { ref $SIG{$_} } qw(ALRM HUP INT QUIT TERM);
-    my $abort;
-    local @SIG{@signals} = map {
-        my $handler = $_;
-        sub (@signal) { local $@; eval { $handler->(@signal); 1 } or die($abort = $@) }
-    } @SIG{@signals};
-    my $result = $work->();
-    return defined $abort ? die $abort : $result;
-}
-
-my sub first_line ($file) {
-    open my $in, '<', $file or die "cannot read $file: $!\n";
-    my ($word) = (<$in> // '') =~ /(\S+)/ or die "$file is empty\n";
-    return $word;
-}
+# ---- volumes and their hosts ----
 
 my sub own_host () { return -e "$ROOT/etc/nvme/hostnqn" ? first_line("$ROOT/etc/nvme/hostnqn") : '' }
 
 my sub is_mapped_here ($volume) { return any { $_->{host} eq own_host() } $volume->{hosts}->@* }
 
-# Returns the answer, or nothing after one of the error codes under `unless`. Repeats under one key, at one node after
-# the other, until the outcome is known. Timeouts grow with the time spent, so a slow cluster gets to answer.
-my sub call ($scfg, $method, $path, $body = undef, %how) {
-    my ($ca, $token_file) = $scfg->@{qw(mirach-ca-file mirach-token-file)};
-    die "mirach-token-file needs mirach-ca-file\n" if $token_file && !$ca;
-    my %options = (verify_SSL => 1, SSL_options => { $ca ? (SSL_ca_file => $ca) : () });
-    $options{$_} = undef for qw(proxy http_proxy https_proxy);
-    my %headers = (
-        'Content-Type' => 'application/json',
-        'Idempotency-Key' => sha256_hex($$, time, rand, $path),
-        $how{id} ? ('If-Match' => $how{id}) : (),
-        $token_file ? (Authorization => 'Bearer ' . first_line($token_file)) : (),
-    );
-    my %request = (headers => \%headers, $body ? (content => encode_json($body)) : ());
-    my ($began, $answer) = (time);
-    while (1) {
-        my ($spent, @endpoints) = (int(time - $began), endpoints($scfg));
-        my sub ask ($seconds, @what) {
-            $answer = abortable(sub { HTTP::Tiny->new(%options, timeout => max($seconds, min($spent, 30)))->request(@what) });
-            return !any { $answer->{status} == $_ } 429, 502, 503, 504, 599;
-        }
-        for my $endpoint (@endpoints) {
-            my $node = ($ca ? 'https' : 'http') . "://$endpoint";
-            # A change may take long, so it goes only to a node that has just answered.
-            my $quick = $method eq 'GET' || $how{patience};
-            next if !$quick && !ask($READ_SECONDS, GET => "$node/healthz");
-            next if !ask($quick ? $READ_SECONDS : $CHANGE_SECONDS, $method, "$node/v1/$path", \%request);
-            $answering{ hint($scfg) } = set_link(hint($scfg), $endpoint) ? undef : $endpoint if $endpoint ne $endpoints[0];
-            # Untainted: Proxmox passes sizes and names to programs.
-            my ($json) = ($answer->{content} || '{}') =~ /(.*)/s;
-            return decode_json($json) if $answer->{success};
-            my $error = $json =~ /\A\{.*"code"/s ? decode_json($json) : { code => $answer->{status} };
-            return if grep { $_ eq $error->{code} } ($how{unless} // [])->@*;
-            die 'Mirach: ' . join('; ', grep { $_ } $error->@{qw(code detail remedy)}) . "\n";
-        }
-        die "Mirach does not answer: $answer->{content}\n" if time - $began >= ($how{patience} // $PATIENCE_SECONDS);
-        sleep 0.5;
-    }
+# Returns the volume or snapshot. Every use of a disk begins here, so another cluster's is never touched.
+my sub own ($scfg, $path, %how) {
+    my $found = call($scfg, GET => $path, undef, %how) or return;
+    return $found if !is_foreign($found);
+    die "$found->{name} belongs to the Proxmox cluster $found->{labels}{tags}{'pve-cluster'}; to take it over, run"
+        . " 'mirach volume set $found->{name} --untag pve-cluster'\n";
 }
 
 # Changes the volume or snapshot that has this path now. Proxmox soon gives a name to another, which a request that was
 # given up and comes late must spare.
 my sub change ($scfg, $method, $path, $rest, $body) {
-    return call($scfg, $method, "$path$rest", $body, id => call($scfg, GET => $path)->{id});
+    return call($scfg, $method, "$path$rest", $body, id => own($scfg, $path)->{id});
 }
 
 # The query of a change that must have no effect if others have used this volume since, however late it comes.
@@ -209,23 +155,20 @@ my sub as_of ($volume) {
     return "revision=$revision";
 }
 
-my sub mirach ($scfg, @words) {
-    my ($ca, $token_file) = $scfg->@{qw(mirach-ca-file mirach-token-file)};
-    local @ENV{qw(MIRACH_TOKEN MIRACH_CA)} = $token_file ? (first_line($token_file), $ca) : ('', '');
-    my $pid = open my $out, '-|', 'mirach', @words, '--endpoint', join(',', endpoints($scfg)) or die "cannot run mirach: $!\n";
-    # An abort ends the program too.
-    my $printed = eval { join '', <$out> } // do { kill TERM => $pid; die $@ };
-    close $out or die "'mirach @words' has failed\n";
-    return $printed;
-}
-
-# The mappings of other hosts. One is `dead` if its gateways are down. With `idle` it also is if the host is known not
-# to be connected: a node's mappings outlive its reboot.
+# The mappings of other hosts. One is `kept` if a guest there has this disk and is not migrating, or if the host is no node.
+# One is `dead` only if Proxmox lists its node as offline, since a gateway is also silent while it restarts. With `idle` it
+# also is if no guest there has the disk, and the host is known not to be connected: a node's mappings outlive its reboot.
 my sub other_hosts ($scfg, $volume, %also) {
     my @others = grep { $_->{host} ne own_host() } $volume->{hosts}->@* or return;
     my %down = map { $_->{name} => $_->{state} eq 'DOWN' } call($scfg, GET => 'gateways')->@*;
+    my $storeid = $volume->{labels}{tags}{'pve-storage'} // '';
     for my $other (@others) {
-        $other->{dead} = all { $down{ $_->{gateway} } || $also{idle} && $_->{state} && !$_->{connected} } $other->{paths}->@*;
+        my ($node, @paths) = (scalar node_of($other), $other->{paths}->@*);
+        my $migrates = $node && used_disks($node->{name})->{ "$storeid:" . volname_of($storeid, $volume) };
+        my $has_guest = defined $migrates;
+        my $lost = $node && $node->{offline} && (!$has_guest || all { $down{ $_->{gateway} } } @paths);
+        $other->{dead} = $lost || $also{idle} && !$has_guest && all { $_->{state} && !$_->{connected} } @paths;
+        $other->{kept} = !$node || $has_guest && !$migrates;
     }
     return @others;
 }
@@ -243,7 +186,7 @@ my sub require_no_other_host ($scfg, $volume) {
 # Proxmox has fenced a node before it starts its guests elsewhere, but a disk that still has an order cannot be deleted.
 # Returns the volume, if it exists.
 my sub fence_dead_hosts ($scfg, $path, %also) {
-    while (my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME'])) {
+    while (my $volume = own($scfg, $path, unless => ['NO_SUCH_VOLUME'])) {
         my $dead = first { $_->{dead} } other_hosts($scfg, $volume, %also) or return $volume;
         my ($host) = $dead->{host} =~ /\A([\w.:@~-]+)\z/;
         call($scfg, DELETE => "$path/hosts/$host?" . as_of($volume), undef, unless => ['STALE_REVISION']);
@@ -253,11 +196,33 @@ my sub fence_dead_hosts ($scfg, $path, %also) {
 
 # ---- the storage ----
 
+my sub volumes_of ($scfg, $storeid, %how) {
+    my $volumes = call($scfg, GET => "volumes?tag=pve-storage%3D$storeid", undef, %how);
+    return grep { $_->{state} ne 'DELETING' && volname_of($storeid, $_) } @$volumes;
+}
+
+# Tags some of the disks that this cluster's guests have from before the tag. Returns whether none is left.
+my sub claim_disks ($scfg, $storeid) {
+    my @untagged = grep { !$_->{labels}{tags}{'pve-cluster'} } volumes_of($scfg, $storeid, patience => 3) or return 1;
+    my $used = used_disks();
+    my @own = grep { exists $used->{ "$storeid:" . volname_of($storeid, $_) } } @untagged;
+    for my $volume (splice @own, 0, $CLAIMS_PER_STATUS) {
+        my $settings = { labels => { tags => { cluster_tag() } } };
+        call($scfg, POST => "volumes/$volume->{name}/settings", $settings, id => $volume->{id}, patience => 3);
+    }
+    return !@own;
+}
+
 sub status ($class, $storeid, $scfg, @) {
     my $space = call($scfg, GET => 'pools/' . pool($scfg), undef, patience => 3);
     if ($scfg->{'mirach-token-file'} && time - ($renewed{$storeid} // 0) > $RENEWAL_SECONDS) {
         call($scfg, POST => 'tokens/own', undef, patience => 3, unless => ['FORBIDDEN']);
         $renewed{$storeid} = time;
+    }
+    if (time - ($claimed{$storeid} // 0) > $RENEWAL_SECONDS) {
+        # The storage works without, as on a node that has no quorum.
+        my $done = abortable(sub { eval { claim_disks($scfg, $storeid) } // do { warn $@; 1 } });
+        $claimed{$storeid} = time if $done;
     }
     return ($space->{totalBytes}, $space->{freeBytes}, $space->{totalBytes} - $space->{freeBytes}, 1);
 }
@@ -267,13 +232,10 @@ sub activate_storage (@) { return 1 }
 sub deactivate_storage (@) { return 1 }
 
 sub list_images ($class, $storeid, $scfg, $vmid = undef, $vollist = undef, @) {
-    my @images;
-    for my $volume (call($scfg, GET => "volumes?tag=pve-storage%3D$storeid")->@*) {
-        my $name = first { volume_name($storeid, $_) eq $volume->{name} } split(' ', $volume->{labels}{tags}{'pve-name'} // ''),
-            $volume->{name} =~ s/\A\Q$storeid\E\.//r =~ s/\.([a-z])/\u$1/gr;
-        my ($owner) = ($name // '') =~ /\A(?:vm|base)-(\d+)-/ or next;
-        my $volid = "$storeid:$name";
-        next if $volume->{state} eq 'DELETING';
+    my ($id, @images) = (cluster_id());
+    for my $volume (grep { $WITH_FOREIGN || !is_foreign($_, $id) } volumes_of($scfg, $storeid)) {
+        my $name = volname_of($storeid, $volume);
+        my ($volid, $owner) = ("$storeid:$name", $name =~ /-(\d+)-/);
         next if $vollist ? !grep { $_ eq $volid } @$vollist : defined $vmid && $owner != $vmid;
         push @images, {
             volid => $volid,
@@ -284,6 +246,11 @@ sub list_images ($class, $storeid, $scfg, $vmid = undef, $vollist = undef, @) {
         };
     }
     return \@images;
+}
+
+sub find_free_diskname ($class, @arguments) {
+    local $WITH_FOREIGN = 1;
+    return $class->SUPER::find_free_diskname(@arguments);
 }
 
 # ---- disks ----
@@ -297,7 +264,8 @@ sub alloc_image ($class, $storeid, $scfg, $vmid, $fmt, $name, $kib) {
     $name ||= $class->find_free_diskname($storeid, $scfg, $vmid);
     $class->parse_volname($name);
     my %volume = (name => volume_name($storeid, $name), sizeBytes => volume_bytes($kib * 1024), pool => pool($scfg));
-    call($scfg, POST => 'volumes', { %volume, labels => { tags => { 'pve-storage' => $storeid, name_tag($storeid, $name) } } });
+    my %tags = ('pve-storage' => $storeid, cluster_tag(), name_tag($storeid, $name));
+    call($scfg, POST => 'volumes', { %volume, labels => { tags => \%tags } });
     return $name;
 }
 
@@ -305,9 +273,9 @@ sub clone_image ($class, $scfg, $storeid, $volname, $vmid, $snap = undef) {
     my $name = $class->find_free_diskname($storeid, $scfg, $vmid);
     my %clone = (name => volume_name($storeid, $name), flattenDeep => JSON::PP::true, pool => pool($scfg));
     $clone{snapshot} = snapshot_name($snap) if $snap;
-    if (my %tag = name_tag($storeid, $name)) {
-        $clone{labels}{tags} = { call($scfg, GET => volume_path($storeid, $volname))->{labels}{tags}->%*, %tag };
-    }
+    my $inherited = own($scfg, volume_path($storeid, $volname))->{labels}{tags};
+    $clone{labels}{tags} = { %$inherited, cluster_tag(), name_tag($storeid, $name) };
+    delete $clone{labels}{tags}{'pve-shared'};
     change($scfg, POST => volume_path($storeid, $volname), '/clones', \%clone);
     return $name;
 }
@@ -348,7 +316,7 @@ my sub released ($class, $storeid, $scfg, $volname) {
 
 sub free_image ($class, $storeid, $scfg, $volname, @) {
     my $path = released($class, $storeid, $scfg, $volname);
-    my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME']) or return;
+    my $volume = own($scfg, $path, unless => ['NO_SUCH_VOLUME']) or return;
     call($scfg, DELETE => "$path?with-snapshots=true&deferred=true&" . as_of($volume), undef, unless => ['NO_SUCH_VOLUME']);
     return;
 }
@@ -372,7 +340,7 @@ sub create_base ($class, $storeid, $scfg, $volname) {
 }
 
 sub volume_size_info ($class, $scfg, $storeid, $volname, @) {
-    my $volume = call($scfg, GET => volume_path($storeid, $volname));
+    my $volume = own($scfg, volume_path($storeid, $volname));
     return wantarray ? ($volume->{sizeBytes}, 'raw', $volume->{allocatedBytes} // 0, undef) : $volume->{sizeBytes};
 }
 
@@ -398,10 +366,26 @@ my sub unique_name ($disk) {
     return "$folder/" . ($number // die "udev has made no link in $folder for $disk\n");
 }
 
-# Shared, since a migration starts its target while the source runs.
+# A disk has one writer. Another node that has it, as a migration's source or as a leftover, loses it at the first write here.
+my sub map_disk ($scfg, $volume, $is_template) {
+    my $name = ($volume->{name} =~ /\A([a-z0-9][a-z0-9._-]*)\z/)[0];
+    # Nobody writes to a template. Two shared hosts are from before level 7, and stay so until one is left.
+    my $shared = grep { $_->{mode} eq 'SHARED' } $volume->{hosts}->@*;
+    if (!$is_template && $shared < 2 && !exists $volume->{labels}{tags}{'pve-shared'}) {
+        for my $other (is_mapped_here($volume) ? () : grep { $_->{kept} } other_hosts($scfg, $volume)) {
+            die still_mapped($name, $other) =~ s/\n/, or see docs\/proxmox.md to share it\n/r;
+        }
+        my $printed = eval { mirach($scfg, 'map', $name, '--migrate') };
+        return $printed if defined $printed;
+        # Below level 7, only shared mappings can migrate.
+        die $@ if $@ !~ /\bUNSUPPORTED_VERSION\b/;
+    }
+    return mirach($scfg, 'map', $name, '--shared');
+}
+
 sub activate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
     my $link = $class->path($scfg, $volname, $storeid, $snapname);
-    fence_dead_hosts($scfg, volume_path($storeid, $volname)) or die "the disk $volname does not exist\n";
+    my $found = fence_dead_hosts($scfg, volume_path($storeid, $volname)) or die "the disk $volname does not exist\n";
     my $volume = volume_name($storeid, $volname);
     if ($snapname) {
         # A host gets its NQN at its first mapping.
@@ -410,7 +394,9 @@ sub activate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
     }
     make_path("$ROOT/run/udev/mirach");
     open my $mark, '>', mark_of($volume) or die "cannot mark the disk of $volname: $!\n";
-    my $printed = mirach($scfg, 'map', disk_name($storeid, $volname, $snapname), $snapname ? () : '--shared');
+    my $printed = $snapname
+        ? mirach($scfg, 'map', disk_name($storeid, $volname, $snapname))
+        : map_disk($scfg, $found, scalar $volname =~ /\Abase-/);
     my ($disk) = $printed =~ m{^(/dev/disk/by-id/\S+)$}m or die "udev has made no link for the disk of $volname\n";
     set_link($link, unique_name("$ROOT$disk")) or die "cannot make $link: $!\n";
     return 1;
@@ -418,7 +404,7 @@ sub activate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
 
 sub deactivate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
     my $link = $class->path($scfg, $volname, $storeid, $snapname);
-    my $volume = call($scfg, GET => volume_path($storeid, $volname), undef, unless => ['NO_SUCH_VOLUME']);
+    my $volume = own($scfg, volume_path($storeid, $volname), unless => ['NO_SUCH_VOLUME']);
     # The link is gone after a reboot, and the order is not.
     if ($volume && (-l $link || !$snapname && is_mapped_here($volume))) {
         mirach($scfg, 'unmap', disk_name($storeid, $volname, $snapname));
@@ -448,7 +434,7 @@ sub volume_snapshot ($class, $scfg, $storeid, $volname, $snap) {
 sub volume_rollback_is_possible ($class, $scfg, $storeid, $volname, $snap, @) {
     my $path = volume_path($storeid, $volname);
     call($scfg, GET => "$path/snapshots/" . snapshot_name($snap));
-    require_no_other_host($scfg, call($scfg, GET => $path));
+    require_no_other_host($scfg, own($scfg, $path));
     return 1;
 }
 
@@ -459,7 +445,8 @@ sub volume_snapshot_rollback ($class, $scfg, $storeid, $volname, $snap) {
 }
 
 sub volume_snapshot_delete ($class, $scfg, $storeid, $volname, $snap, @) {
-    my $path = volume_path($storeid, $volname) . '/snapshots/' . snapshot_name($snap);
+    own($scfg, my $path = volume_path($storeid, $volname));
+    $path .= '/snapshots/' . snapshot_name($snap);
     my $snapshot = call($scfg, GET => $path, undef, unless => ['NO_SUCH_SNAPSHOT']) or return;
     unmap_snapshot($scfg, $snapshot);
     call($scfg, DELETE => "$path?deferred=true", undef, id => $snapshot->{id}, unless => ['NO_SUCH_SNAPSHOT']);
@@ -488,12 +475,5 @@ sub volume_import_formats ($class, $scfg, $storeid, $volname, $snap = undef, $ba
 }
 
 sub volume_export_formats ($class, @arguments) { return $class->volume_import_formats(@arguments) }
-
-# Loaded late, so that all else works where an upgrade has copied only this file.
-my sub streams ($method) { require PVE::Storage::Custom::Mirach::Streams; return PVE::Storage::Custom::Mirach::Streams->can($method) }
-
-sub volume_export (@arguments) { return streams('volume_export')->(@arguments) }
-
-sub volume_import (@arguments) { return streams('volume_import')->(@arguments) }
 
 1;

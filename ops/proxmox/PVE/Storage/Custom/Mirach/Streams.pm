@@ -4,9 +4,12 @@ package PVE::Storage::Custom::Mirach::Streams;
 
 use v5.36;
 
+use Exporter qw(import);
 use Fcntl qw(SEEK_CUR SEEK_END SEEK_SET);
 use IO::File;
 use List::Util qw(min);
+
+our @EXPORT_OK = qw(volume_export volume_import);
 
 my $MIB = 1 << 20;
 

@@ -13,10 +13,19 @@ import org.junit.jupiter.api.condition.OS;
 class ProxmoxPluginTest {
     @Test
     void itHeedsAbortsAvoidsSilentNodesAndSparesConnectedHosts() throws Exception {
+        passes("requests.t");
+    }
+
+    @Test
+    void itGivesADiskOneWriterAndFencesOnlyNodesThatAreOffline() throws Exception {
+        passes("nodes.t");
+    }
+
+    private static void passes(String tests) throws Exception {
         // A minimal Debian has Perl without its standard modules.
         Process probe = new ProcessBuilder("sh", "-c", "perl -MJSON::PP -MTest::More -e 1").start();
         assumeTrue(probe.waitFor() == 0, "Perl with its standard modules is not installed");
-        Process perl = new ProcessBuilder("proxmox/t/requests.t").redirectErrorStream(true).start();
+        Process perl = new ProcessBuilder("proxmox/t/" + tests).redirectErrorStream(true).start();
         String output = new String(perl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(perl.waitFor()).as(output).isZero();
     }
