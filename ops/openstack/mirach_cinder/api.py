@@ -83,9 +83,19 @@ class Api:
             pause_s = min(2 * pause_s, 1)
             yield
 
-    def call(self, method: str, path: str, body: Optional[Json] = None, *, patience_s: Optional[float] = None) -> Json:
+    def call(
+        self,
+        method: str,
+        path: str,
+        body: Optional[Json] = None,
+        *,
+        patience_s: Optional[float] = None,
+        only_id: Optional[int] = None,
+    ) -> Json:
         """Return the answer, or raise a MirachError. A list comes under the key `items`."""
         headers = {"Content-Type": "application/json"}
+        if only_id is not None:
+            headers["If-Match"] = str(only_id)
         if method != "GET":
             # An attempt that was given up may still wait in a stalled node. Under one key it changes nothing once
             # another has succeeded. The key is not derived from names: Cinder may want the same change again.

@@ -24,13 +24,16 @@ OPTIONS = [
     cfg.ListOpt("mirach_endpoints", default=[], help="HOST:PORT of the HTTP API of several nodes."),
     cfg.StrOpt("mirach_ca_file", help="The cluster's CA, as 'mirach ca show --pem' prints it."),
     cfg.StrOpt("mirach_token_file", help="A file with a token of the role 'platform'."),
-    cfg.ListOpt("mirach_gateways", default=[], help="One or two gateways for hosts that have none of their name."),
-    cfg.BoolOpt("mirach_use_trash", default=False, help="Whether deleted volumes go to Mirach's trash."),
+    cfg.ListOpt("mirach_gateways", default=[], help="One or two gateways for mirach_unencrypted_hosts."),
+    cfg.ListOpt("mirach_unencrypted_hosts", default=[], help="Hosts without a gateway that may use mirach_gateways."),
+    cfg.BoolOpt("mirach_use_trash", default=True, help="Whether deleted volumes go to Mirach's trash."),
     cfg.IntOpt("mirach_timeout", default=120, min=1, help="For how many seconds a request is repeated."),
 ]
 cfg.CONF.register_opts(OPTIONS, group=configuration.SHARED_CONF_GROUP)
 
 _SOURCE_TAG = "cinder/source"
+_KEY_DELETED = ".key-deleted"
+_MAX_NAME_CHARS = 63
 _DAY_S = 24 * 60 * 60
 # Cinder asks for statistics every minute.
 _STATS_PATIENCE_S = 10
@@ -57,7 +60,7 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
     def do_setup(self, context: RequestContext) -> None:
         conf = self.configuration
         self._api = Api(conf.mirach_endpoints, conf.mirach_ca_file, conf.mirach_token_file, conf.mirach_timeout)
-        self._hosts = HostOrders(self._api, conf.mirach_gateways)
+        self._hosts = HostOrders(self._api, conf.mirach_gateways, conf.mirach_unencrypted_hosts)
 
     def check_for_setup_error(self) -> None:
         self._api.call("GET", route("capacity"))
@@ -112,19 +115,36 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
         raise MirachError(f"{body['name']} is not ready in time, or its name is another project's; see 'mirach status'")
 
     def delete_volume(self, volume: objects.Volume) -> None:
-        path = route("volumes", volume.name)
-        now = str(not self.configuration.mirach_use_trash).lower()
+        # Cinder has deleted the key already. Backups go by their volume's last name, so under this one none is taken
+        # for good, in any cluster. A copy in the trash could not be read either.
+        encrypted = bool(volume.encryption_key_id)
+        name = volume.name[: _MAX_NAME_CHARS - len(_KEY_DELETED)] + _KEY_DELETED if encrypted else volume.name
+        # A temporary clone has no data of its own. What a migration leaves behind counts as temporary too.
+        temporary = not volume.use_quota and not volume.migration_status
         try:
             with tolerating("NO_SUCH_VOLUME"):
-                if self._api.call("GET", path)["hosts"]:
+                found = self._api.call("GET", route("volumes", volume.name))
+                if found["hosts"]:
                     self._hosts.end_all(volume)
-                # Cinder has no snapshot of it any more.
-                self._api.call_as_of_now(volume.name, "DELETE", f"{path}?deferred=true&with-snapshots=true&now={now}")
+                if encrypted:
+                    self._api.call("POST", route("volumes", volume.name, "rename"), {"name": name}, only_id=found["id"])
+            with tolerating("NO_SUCH_VOLUME"):
+                self._delete(name, trash=self.configuration.mirach_use_trash and not encrypted and not temporary)
         except MirachError as e:
             if e.error in ("VOLUME_IN_USE", "SNAPSHOT_PROTECTED"):
                 LOG.warning("%s", e.text)
                 raise exception.VolumeIsBusy(volume_name=volume.name) from e
             raise
+
+    def _delete(self, name: str, *, trash: bool) -> None:
+        # Cinder has no snapshot of it any more.
+        path = route("volumes", name) + "?deferred=true&with-snapshots=true"
+        if trash:
+            with tolerating("OVER_QUOTA"):
+                self._api.call_as_of_now(name, "DELETE", path)
+                return
+            LOG.warning("The project's trash is full, so %s is deleted permanently", name)
+        self._api.call_as_of_now(name, "DELETE", path + "&now=true")
 
     @classmethod
     def clean_volume_file_locks(cls, volume_id: str) -> None:
@@ -146,13 +166,13 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
     ) -> tuple[bool, Optional[Json]]:
         """Wait for the move, so that Cinder's record always names the pool that Mirach names."""
         pool, limits = pool_of(new_type.id), limits_of(new_type.id, volume.size)
+        # A tag that an operator has set stays, unless a type names it.
+        labels = {"tags": _backup_tags(volume, new_type.id), "untag": list(_type_tags(volume.volume_type_id))}
         try:
             move(self._api, volume.name, pool)
         except MirachError as e:
             LOG.warning("%s does not move to pool %s; Cinder copies it if it may: %s", volume.name, pool, e.text)
             return False, None
-        # A tag that an operator has set stays, unless a type names it.
-        labels = {"tags": _backup_tags(volume, new_type.id), "untag": list(_type_tags(volume.volume_type_id))}
         self._set(volume, {"limits": limits, "labels": labels})
         # Else Cinder records the pool that the scheduler has chosen.
         update = {"host": host_in(volume, pool)}
@@ -296,13 +316,12 @@ def _is_cinders_own(volume: objects.Volume) -> bool:
 
 
 def _backup_tags(volume: objects.Volume, volume_type_id: Optional[str]) -> dict[str, str]:
-    """Return the tags that a volume gets from a type, and warn if its backups would lose their key."""
+    """Return the tags that a volume gets from a type. Refuse backups that would lose their key."""
     tags = {} if _is_cinders_own(volume) else _type_tags(volume_type_id)
     if tags and volume.encryption_key_id:
-        LOG.warning(
-            "%s is encrypted, and its type has mirach:backup. Cinder deletes the key with the volume, which makes"
-            " those backups unreadable. Use Cinder's backups, which copy the key",
-            volume.name,
+        raise exception.InvalidVolumeType(
+            reason="an encrypted type cannot have mirach:backup, since Cinder deletes the key with the volume;"
+            " use Cinder's backups, which copy the key"
         )
     return tags
 

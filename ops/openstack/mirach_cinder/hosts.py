@@ -11,6 +11,7 @@ from cinder import context, coordination, exception, objects
 from oslo_log import log
 
 from mirach_cinder.api import Api, Json, MirachError, route, tolerating
+from mirach_cinder.evacuations import abandoned
 
 LOG = log.getLogger(__name__)
 
@@ -47,11 +48,12 @@ class _Doubt(NamedTuple):
 class HostOrders:
     """Gives and withdraws the orders of one back end. Thread-safe."""
 
-    def __init__(self, api: Api, shared_gateways: Sequence[str]) -> None:
+    def __init__(self, api: Api, shared_gateways: Sequence[str], unencrypted_hosts: Sequence[str]) -> None:
         if len(set(shared_gateways)) != len(shared_gateways) or len(shared_gateways) > 2:  # noqa: PLR2004
             raise exception.InvalidConfigurationValue(option="mirach_gateways (one or two)", value=shared_gateways)
         self._api = api
         self._shared_gateways = list(shared_gateways)
+        self._unencrypted_hosts = {host.lower() for host in unencrypted_hosts}
         # Orders that Cinder may never ask to end, by volume id and NQN: that of a failed or unrecorded attach, and one
         # that was kept for an attachment which may have been ending too. Each stays here until it is withdrawn,
         # recorded or given again.
@@ -67,6 +69,8 @@ class HostOrders:
     @_in_turn
     def _give(self, volume: objects.Volume, connector: Json, reserved: Sequence[str]) -> Json:
         nqn = connector["nqn"]
+        if reserved:
+            self._end_abandoned(volume)
         present = _connectors_of(volume, nqn)
         for other in present:
             if other.get("host") != connector["host"]:
@@ -91,23 +95,47 @@ class HostOrders:
             "discard": True,
         }
 
+    def _end_abandoned(self, volume: objects.Volume) -> None:
+        for attachment in abandoned(volume):
+            nqn = attachment.connector["nqn"]
+            LOG.warning("Instance %s has left %s, and loses %s there", attachment.instance_uuid, nqn, volume.name)
+            if len(_connectors_of(volume, nqn)) == 1:
+                self._withdraw(volume, nqn)
+            # Else it would keep the order when the host's other instances leave.
+            attachment.destroy()
+
     def _order(self, volume: objects.Volume, connector: Json, *, in_use: bool) -> Json:
+        orders = self._orders(volume)
+        # Two hosts of a migration that began below level 7. Once one is left, its order becomes exclusive.
+        shared = volume.multiattach or sum(order["mode"] == "SHARED" for order in orders) > 1
+
         def at(gateways: list[str]) -> Json:
-            # Cinder decides who attaches. To it a live migration is a second attachment, of any volume.
-            body = {"host": connector["nqn"], "mode": "SHARED", "gateways": gateways}
+            path = route("volumes", volume.name, "hosts") + "?wait=30s"
+            body = {"host": connector["nqn"], "gateways": gateways}
             if gateways != [_own_gateway(connector)]:
                 if not connector.get("ip"):
                     raise exception.InvalidConnectorException(missing="ip")
                 body["addresses"] = [connector["ip"]]
-            return self._change(volume, "POST", route("volumes", volume.name, "hosts") + "?wait=30s", body)
+            if not shared:
+                # To Cinder a live migration is a second attachment. Its first write fences the first one's host.
+                # Below level 7 the field is refused; a leader of 0.6.0 does not know it.
+                with tolerating("UNSUPPORTED_VERSION", "INVALID_ARGUMENT"):
+                    return self._change(volume, "POST", path, {**body, "mode": "READ_WRITE", "migrate": True})
+            return self._change(volume, "POST", path, {**body, "mode": "SHARED"})
 
-        for standing in self._orders(volume) if in_use else []:
+        for standing in orders if in_use else []:
             if standing["host"] == connector["nqn"]:
                 # The host is connected there, whatever has been configured since.
                 return at([path["gateway"] for path in standing["paths"]])
-        with tolerating(*(["NO_SUCH_GATEWAY"] if self._shared_gateways else [])):
-            return at([_own_gateway(connector)])
-        LOG.warning("There is no gateway %r, so that host gets the unencrypted ones", _own_gateway(connector))
+        own = _own_gateway(connector)
+        with tolerating("NO_SUCH_GATEWAY"):
+            return at([own])
+        if own not in self._unencrypted_hosts or not self._shared_gateways:
+            raise MirachError(
+                f"there is no gateway {own!r}; add one of exactly that name on the host,"
+                " or list the host in mirach_unencrypted_hosts and set mirach_gateways",
+                "NO_SUCH_GATEWAY",
+            )
         # The first serves, so each is first for half of the volumes.
         return at(self._shared_gateways[:: 1 if uuid.UUID(volume.id).int % 2 else -1])
 

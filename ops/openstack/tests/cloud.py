@@ -98,16 +98,17 @@ class Cloud:
         self.driver.create_snapshot(snapshot)
         return snapshot
 
-    def reserve(self, volume):
+    def reserve(self, volume, instance=None):
+        instance = instance or uuid.uuid4()
         record = objects.VolumeAttachment(
-            self.context, volume_id=volume.id, attach_status="reserved", attach_mode="rw", instance_uuid=uuid.uuid4()
+            self.context, volume_id=volume.id, attach_status="reserved", attach_mode="rw", instance_uuid=instance
         )
         record.create()
         return record
 
-    def attach(self, volume, host):
+    def attach(self, volume, host, instance=None):
         """Return the connection data, with its `attachment_id`."""
-        return self.manager.attachment_update(self.context, volume, dict(host), self.reserve(volume).id)
+        return self.manager.attachment_update(self.context, volume, dict(host), self.reserve(volume, instance).id)
 
     def detach(self, volume, data):
         self.manager.attachment_delete(self.context, data["attachment_id"], volume)

@@ -150,4 +150,5 @@ class Cluster:
             "mirach_ca_file": str(self.ca_file),
             "mirach_token_file": str(self.token_file),
             "mirach_gateways": ",".join(GATEWAYS),
+            "mirach_unencrypted_hosts": "small,small.Example.org,without-gateway",
         }

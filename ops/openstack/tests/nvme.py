@@ -35,6 +35,9 @@ class Disk:
     def size(self):
         return 512 * struct.unpack_from("<Q", self._ask(self._admin, _IDENTIFY, 1, b"", wanted=4096)[1])[0]
 
+    def identify_controller(self):
+        return self._ask(self._admin, _IDENTIFY, 0, struct.pack("<I", 1), wanted=4096)[1]
+
     def write(self, offset, text):
         self._ask(self._io, _WRITE, 1, struct.pack("<QI", offset // 512, 7), text.encode().ljust(BLOCK, b"\0"))
 

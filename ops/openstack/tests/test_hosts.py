@@ -1,8 +1,10 @@
 import types
+import uuid
 
 import pytest
 from cinder import db, exception, objects
 
+from mirach_cinder import api
 from nvme import Disk, connector
 
 ONE, TWO = connector("compute-1"), connector("compute-2")
@@ -10,10 +12,11 @@ NOVA = {**ONE, "mountpoint": "/dev/vdb"}
 
 
 def test_two_hosts_share_a_volume_and_are_fenced_one_by_one(cloud):
-    volume = cloud.volume()
+    volume = cloud.volume(multiattach=True)
     first, second = cloud.attach(volume, ONE), cloud.attach(volume, TWO)
     assert first["vol_uuid"] == second["vol_uuid"]
     with Disk(first, ONE["nqn"]) as source, Disk(second, TWO["nqn"]) as target:
+        target.write(0, "first")
         source.write(0, "before")
         cloud.detach(volume, first)
         with pytest.raises(ConnectionError):
@@ -21,7 +24,87 @@ def test_two_hosts_share_a_volume_and_are_fenced_one_by_one(cloud):
         assert target.read(0) == "before"
 
 
-def test_a_host_without_a_gateway_gets_the_configured_pair(cloud):
+def modes(cluster, volume):
+    return [order["mode"] for order in cluster.admin("GET", f"/v1/volumes/{volume.name}")["hosts"]]
+
+
+def test_without_multiattach_the_second_hosts_first_write_fences_the_first(cloud, ordered):
+    volume = cloud.volume()
+    first, second = cloud.attach(volume, ONE), cloud.attach(volume, TWO)
+    with Disk(first, ONE["nqn"]) as source, Disk(second, TWO["nqn"]) as target:
+        source.write(0, "before")
+        assert target.read(0) == "before"
+        target.write(0, "arrived")
+        with pytest.raises(ConnectionError):
+            source.write(0, "after")
+        cloud.detach(volume, first)
+        assert target.read(0) == "arrived"
+    assert ordered(volume) == {TWO["nqn"]}
+
+
+def test_a_failed_migration_leaves_the_source_its_volume(cloud, cluster):
+    volume = cloud.volume()
+    with Disk(cloud.attach(volume, ONE), ONE["nqn"]) as source:
+        cloud.detach(volume, cloud.attach(volume, TWO))
+        source.write(0, "still served")
+    assert modes(cluster, volume) == ["READ_WRITE"]
+
+
+@pytest.mark.parametrize("refusal", ["UNSUPPORTED_VERSION", "INVALID_ARGUMENT"])
+def test_orders_are_shared_below_level_7_and_exclusive_from_the_next_migration(cloud, cluster, monkeypatch, refusal):
+    send = api.Api._attempt
+
+    def at_level_6(*request):
+        if "migrate" in (request[4] or ""):
+            raise api.MirachError("not yet", refusal)
+        return send(*request)
+
+    volume = cloud.volume()
+    monkeypatch.setattr(api.Api, "_attempt", at_level_6)
+    first, second = cloud.attach(volume, ONE), cloud.attach(volume, TWO)
+    monkeypatch.undo()
+    with Disk(first, ONE["nqn"]) as source:
+        cloud.driver.initialize_connection(volume, TWO)
+        assert modes(cluster, volume) == ["SHARED"] * 2
+        cloud.detach(volume, second)
+        cloud.attach(volume, TWO)
+        assert modes(cluster, volume) == ["READ_WRITE"] * 2
+        source.write(0, "still served")
+
+
+@pytest.mark.parametrize("neighbour", [False, True])
+def test_an_evacuation_fences_the_source_of_a_migration_that_was_cut_off(cloud, ordered, neighbour):
+    volume, instance, third = cloud.volume(multiattach=True), uuid.uuid4(), connector("small", mountpoint="/dev/vdb")
+    cloud.attach(volume, NOVA, instance)
+    other = neighbour and cloud.attach(volume, NOVA)
+    target = cloud.attach(volume, {**TWO, "mountpoint": "/dev/vdb"}, instance)
+    reserved = cloud.reserve(volume, instance)
+    cloud.detach(volume, target)
+    cloud.manager.attachment_update(cloud.context, volume, third, reserved.id)
+    if other:
+        assert ONE["nqn"] in ordered(volume)
+        cloud.detach(volume, other)
+    assert ordered(volume) == {third["nqn"]}
+
+
+def test_a_migration_after_failed_ones_spares_its_source(cloud, ordered):
+    volume, instance, target = cloud.volume(multiattach=True), uuid.uuid4(), {**TWO, "mountpoint": "/dev/vdb"}
+    cloud.attach(volume, NOVA, instance)
+    failed = cloud.attach(volume, target, instance)
+    cloud.reserve(volume, instance)
+    cloud.detach(volume, failed)
+    cloud.attach(volume, target, instance)
+    assert ordered(volume) == {ONE["nqn"], TWO["nqn"]}
+
+
+def test_a_host_that_is_not_listed_gets_no_gateway_of_another(cloud, ordered):
+    volume = cloud.volume()
+    with pytest.raises(exception.VolumeBackendAPIException, match="mirach_unencrypted_hosts"):
+        cloud.attach(volume, connector("compute-1.example.org"))
+    assert not ordered(volume)
+
+
+def test_a_listed_host_without_a_gateway_gets_the_configured_pair(cloud):
     host = connector("Small.example.org")
     data = cloud.attach(cloud.volume("far"), host)
     assert len(set(data["portals"])) == 2

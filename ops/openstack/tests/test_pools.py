@@ -199,14 +199,16 @@ def test_the_backup_tag_follows_the_type(cloud, driver, shown):
     assert [shown(each)["labels"]["tags"].get("backup") for each in (source, clone)] == [None, "gold"]
 
 
-def test_backups_that_would_lose_their_key_get_a_warning(cloud, caplog):
+def test_backups_that_would_lose_their_key_are_refused(cloud, driver, shown):
     gold = type_with(cloud, **{"mirach:backup": "gold"})
     key = "00000000-0000-0000-0000-000000000001"
-    cloud.volume(volume_type_id=gold.id)
-    cloud.volume(encryption_key_id=key)
-    assert "unreadable" not in caplog.text
-    endangered = cloud.volume(volume_type_id=gold.id, encryption_key_id=key)
-    assert f"{endangered.name} is encrypted" in caplog.text
+    new, old = cloud.volume_record(volume_type_id=gold.id, encryption_key_id=key), cloud.volume(encryption_key_id=key)
+    with pytest.raises(exception.InvalidVolumeType, match="mirach:backup"):
+        driver.create_volume(new)
+    with pytest.raises(exception.InvalidVolumeType, match="mirach:backup"):
+        driver.retype(cloud.context, old, gold, {}, {})
+    assert shown(new) is None
+    assert "backup" not in shown(old)["labels"]["tags"]
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,11 @@
+import http.client
+import re
+
 import pytest
 from cinder import exception
 
 from cloud import TENANT
+from cluster import PROJECT
 from mirach_cinder.api import MirachError
 from nvme import GIB, connector
 
@@ -96,12 +100,58 @@ def test_a_protected_snapshot_is_busy_and_so_is_its_volume(cloud, driver, cluste
         driver.delete_volume(volume)
 
 
-def test_a_deleted_volume_is_in_the_trash_if_that_is_configured(cloud, driver, cluster, monkeypatch):
-    monkeypatch.setattr(driver.configuration, "mirach_use_trash", True, raising=False)
+def restorable(cluster, name):
+    try:
+        return bool(cluster.admin("POST", f"/v1/trash/{name}/restore", {}))
+    except http.client.HTTPException as e:
+        if not re.search("NO_SUCH_VOLUME|deleted permanently", str(e)):
+            raise
+        return False
+
+
+def test_a_deleted_volume_returns_from_the_trash_as_a_new_one(cloud, driver, cluster):
     volume = cloud.volume("kept")
+    cloud.snapshot(volume)
+    driver.create_cloned_volume(cloud.volume_record(), volume)
+    for _ in range(2):
+        driver.delete_volume(volume)
+    new = cloud.volume()
+    cluster.admin("DELETE", f"/v1/volumes/{new.name}?now=true")
+    cluster.admin("POST", f"/v1/trash/{volume.name}/restore", {"as": new.name})
+    assert cloud.read(new) == "kept"
+
+
+def test_a_full_trash_keeps_what_it_has_and_takes_no_more(cloud, driver, cluster, shown):
+    first, second = cloud.volume(), cloud.volume()
+    driver.delete_volume(first)
+    cluster.mirach("project", "set", PROJECT, "--max-trash", "1GiB")
+    try:
+        driver.delete_volume(second)
+    finally:
+        cluster.mirach("project", "set", PROJECT, "--max-trash", "none")
+    assert shown(second) is None
+    assert [restorable(cluster, each.name) for each in (first, second)] == [True, False]
+
+
+@pytest.mark.parametrize(("migration", "kept"), [(None, False), ("deleting", True)])
+def test_a_temporary_clone_skips_the_trash_but_not_the_source_of_a_migration(cloud, driver, cluster, migration, kept):
+    volume = cloud.volume(use_quota=False, migration_status=migration)
     driver.delete_volume(volume)
-    cluster.admin("POST", f"/v1/trash/{volume.name}/restore", {})
-    assert cloud.read(volume) == "kept"
+    assert restorable(cluster, volume.name) == kept
+
+
+def test_a_volume_without_its_key_ends_under_a_name_that_says_so(cloud, driver, cluster, shown):
+    volume = cloud.volume(encryption_key_id="00000000-0000-0000-0000-000000000001")
+    snapshot, last_name = cloud.snapshot(volume), volume.name + ".key-deleted"
+    cluster.admin("POST", f"/v1/volumes/{volume.name}/snapshots/{snapshot.name}/protection", {"on": True})
+    with pytest.raises(exception.VolumeIsBusy):
+        driver.delete_volume(volume)
+    cluster.admin("POST", f"/v1/volumes/{last_name}/snapshots/{snapshot.name}/protection", {"on": False})
+    driver.delete_volume(volume)
+    assert shown(volume) is None
+    assert last_name not in [each["name"] for each in cluster.admin("GET", "/v1/volumes")]
+    assert not restorable(cluster, volume.name)
+    assert not restorable(cluster, last_name)
 
 
 def test_limits_follow_the_type_and_the_size_but_not_the_parent(cloud, driver, shown):

@@ -91,6 +91,7 @@ final class ServedHosts implements SubsystemCatalog {
                         subsystems.computeIfAbsent(
                                 order.subsystemNqn(), nqn -> subsystem(image, volume, order));
                 served.follow(order, volume.sizeBytes());
+                served.follow(volume.lifecycle().labels());
                 served.follow(access.reservationState());
                 if (ReservationState.showsPreempt(
                         order.host(), before.accessTo(order.volume()), access)) {

@@ -70,6 +70,7 @@ final class Identity {
         page.setIntLE(1792, (64 + Pdu.MAX_INLINE_BYTES) / 16); // IOCCSZ
         page.setIntLE(1796, 1); // IORCSZ
         page.setByte(1803, 1); // MSDBD
+        text(page, 3072, 36, subsystem.cinderId()); // vendor specific
         return page;
     }
 

@@ -6,6 +6,7 @@ import io.mirach.model.HostOrder;
 import io.mirach.model.PathState;
 import io.mirach.model.ReservationState;
 import io.mirach.model.Reservations;
+import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
@@ -62,6 +63,7 @@ public final class Subsystem {
     private final Cluster cluster;
     private volatile HostOrder order;
     private volatile long sizeBytes;
+    private volatile String cinderId = "";
     private @Nullable VolumeIo volume;
     // At most one for each pair of addresses. Only the active one can be bound.
     private final List<Controller> controllers = new CopyOnWriteArrayList<>();
@@ -94,6 +96,18 @@ public final class Subsystem {
 
     long sizeBytes() {
         return sizeBytes;
+    }
+
+    String cinderId() {
+        return cinderId;
+    }
+
+    /**
+     * Follows the volume's tags. A volume that Cinder has migrated has Cinder's id only there, and
+     * a compute host must know it before it starts a guest.
+     */
+    public void follow(VolumeLabels labels) {
+        cinderId = labels.tags().getOrDefault("cinder/id", "");
     }
 
     boolean isReadOnly() {

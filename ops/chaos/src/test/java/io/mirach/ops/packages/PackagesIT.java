@@ -163,6 +163,8 @@ class PackagesIT {
         assertThat(lib.resolve("udev/rules.d/60-mirach-nvme.rules")).isNotEmptyFile();
         assertThat(lib.resolve("systemd/system/nova-compute.service.d/mirach.conf"))
                 .isNotEmptyFile();
+        assertThat(PACKAGES.get("mirach-cinder").resolve("etc/libvirt/hooks/qemu.d/mirach"))
+                .isExecutable();
     }
 
     @Test
