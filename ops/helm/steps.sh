@@ -23,7 +23,7 @@ node: {nodeSelector: {kubernetes.io/hostname: d}}
 gateway: {$light}
 EOF
   cat driver.yaml - >values.yaml <<EOF
-storage: {enabled: true, hosts: [a, b, c], paths: [/mnt/disk], placementGroups: 3, minReadySeconds: 0, $light}
+storage: {enabled: true, hosts: [a, b, c], paths: [/mnt/disk], allowSystemDisk: true, placementGroups: 3, minReadySeconds: 0, $light}
 backup: {enabled: true, replicas: 1, nodeSelector: {kubernetes.io/hostname: d}, stores: {s3: {}},
   directory: {hostPath: {path: /mnt/backups, type: DirectoryOrCreate}}, $light}
 EOF

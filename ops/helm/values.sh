@@ -17,6 +17,27 @@ read_cache() {
     --set "storage.enabled=true,storage.className=local,storage.resources.$1" | sed -n 's/^ *read-cache: //p' | sort -u
 }
 
+# The script of the container "directories", with the folder "pod" as its root. Each of SETUP's mounts ends with it.
+prepare_directories() { # SETUP HELM-OPTION...
+  local script
+  script=$(render --kube-version "$version" --set 'storage.paths={/mnt/one,/mnt/two}' "${@:2}" |
+    sed -En '/# All have one name/,/# A pod keeps/{s# /(state|tmp|disks)# pod&#g; s#pod /#pod/#g; p}')
+  rm -rf pod
+  mkdir -p pod/{state,tmp,disks/{1,2}}
+  unshare --mount sh -ec "$1; $script"$'\n''echo pod/disks/*/mirach' | tail -n 1
+  return "${PIPESTATUS[0]}"
+}
+
+check_system_disk() {
+  local first='mount -t tmpfs none pod/disks/1' strict=--set=storage.allowSystemDisk=false
+  local both='pod/disks/1/mirach pod/disks/2/mirach'
+  refused '/mnt/two is on the system disk' prepare_directories "$first" $strict
+  expect "$both" prepare_directories "$first"
+  expect "$both" prepare_directories "$first; mount -t tmpfs none pod/disks/2" $strict
+  # A member keeps what it has, and takes nothing new there.
+  expect pod/disks/1/mirach prepare_directories 'mkdir pod/disks/1/mirach; : >pod/disks/1/mirach/mirach-dir.json' $strict
+}
+
 check_values() {
   # shellcheck disable=SC2016 # it must stay as it is
   local odd=$'no: "a" #\\ {{ b }}\n---\n- $(c)' jar=("$home"/lib/mirach-ops-*.jar)
@@ -33,6 +54,7 @@ check_values() {
   refused replikas "$@" --set storage.replikas=5
   refused 'needs storage.enabled' "$@" --set-json 'storage.enabled=false,storage.hosts=[]' \
     --set 'cluster.endpoints={a:1},cluster.ca=BEGIN CERTIFICATE,cluster.tokenSecret=t'
+  check_system_disk
   expect 0MiB read_cache requests.memory=2Gi
   expect 512MiB read_cache requests.memory=8Gi
   expect 476MiB read_cache requests.memory=8G

@@ -55,6 +55,8 @@ storage:
   nodeConfig: {}
   # With false, nodes may share a machine, whose loss then loses data. Only for trials.
   antiAffinity: true
+  # With true, a new data directory may be on the system disk, or share a file system with the key. Only for trials.
+  allowSystemDisk: false
   # The pause between two pods of an update, in which DNS caches learn the new address.
   minReadySeconds: 30
   # How long a deleted pod keeps serving while a placement group needs it for its quorum: a week.

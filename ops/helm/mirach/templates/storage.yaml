@@ -99,11 +99,27 @@ spec:
               # All have one name, so that a volume in the wrong place is refused, and does not look empty.
               prepare() { mkdir -p -m 700 "$1/mirach" && chown -h 7480:7480 "$1/mirach"; }
               prepare /state
-              for disk in /disks/*; do prepare "$disk" || echo "the node may have to start without $disk"; done
+              # The mount table shows the host's whole path only if nothing is mounted at or above it.
+              on_system_disk() { # MOUNT [HOST-PATH]
+                stat -c %d /state /tmp | grep -qx "$(stat -c %d "$1")" || { [ -n "$2" ] && grep -qF "$2 $1 " /proc/self/mountinfo; }
+              }
+              prepare_disk() {
+                if {{ empty $storage.allowSystemDisk }} && [ ! -e "$1/mirach/mirach-dir.json" ] && on_system_disk "$@"; then
+                  echo "${2:-$1} is on the system disk. Mount a disk there and delete this pod, or set storage.allowSystemDisk."
+                  # A member starts with its other disks.
+                  for known in /disks/*/mirach/mirach-dir.json; do [ ! -e "$known" ] || return 0; done
+                  exit 1
+                fi
+                prepare "$1" || echo "the node may have to start without $1"
+              }
+              {{- range $index, $disk := $disks }}
+              prepare_disk /disks/{{ $disk }}{{ with $storage.paths }} {{ index . $index | squote }}{{ end }}
+              {{- end }}
               # A pod keeps its settings, so that a wrong change reaches only one pod at a time.
               [ -s /etc/mirach/node.yaml ] || install -m 644 "/config/$POD_NAME.yaml" /etc/mirach/node.yaml
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             requests: {cpu: 10m, memory: 16Mi}
           securityContext:
