@@ -54,6 +54,10 @@ public final class DiskUsers {
         }
         findKernelUsers();
         processes.forEach(this::findOpenFiles);
+        String whole = Machine.name(parts.get(0));
+        if (found.isEmpty() && machine.isClaimed(machine.file("/dev/" + whole))) {
+            found.add("held by the kernel, as for an imported ZFS pool");
+        }
         return List.copyOf(found);
     }
 

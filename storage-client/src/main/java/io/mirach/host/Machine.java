@@ -11,10 +11,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** The files and programs of a Linux host. Everything blocks. */
 public class Machine {
+    private static final long CLAIM_SECONDS = 30;
+
     private final Path root;
 
     /**
@@ -46,6 +49,35 @@ public class Machine {
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
             throw new IOException(String.join(" ", command) + ": " + output.strip());
+        }
+    }
+
+    /**
+     * Whether the kernel refuses to open a block device exclusively, as it does while any driver
+     * holds it or a partition. Java cannot pass O_EXCL. Setting the block size makes the same
+     * claim, and the present size changes nothing.
+     */
+    protected boolean isClaimed(Path device) {
+        if (!Files.exists(device)) {
+            return false;
+        }
+        String claim =
+                "PATH=$PATH:/usr/sbin:/sbin; export LC_ALL=C;"
+                        + " blockdev --setbsz \"$(blockdev --getbsz \"$0\")\" \"$0\"";
+        try {
+            Process process =
+                    new ProcessBuilder("sh", "-c", claim, device.toString())
+                            .redirectInput(new File("/dev/null"))
+                            .start();
+            // Opening hangs while the kernel waits for the partition table of a disk without paths.
+            return process.waitFor(CLAIM_SECONDS, TimeUnit.SECONDS)
+                    && new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8)
+                            .contains("busy");
+        } catch (IOException e) {
+            throw cannot("check whether " + device + " is in use", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return true;
         }
     }
 

@@ -54,6 +54,12 @@ class DiskUsersTest {
     }
 
     @Test
+    void aClaimThatNoTableShowsCounts() {
+        machine.claimed.add(machine.file("/dev/nvme1n1"));
+        assertThat(users()).singleElement().asString().contains("ZFS");
+    }
+
+    @Test
     void aProcessWithAnOpenPartitionIsNamed() throws IOException {
         machine.put("/proc/42/comm", "qemu");
         machine.link("/proc/42/fd/17", Path.of("/dev/nvme1n1p2"));

@@ -25,6 +25,7 @@ public final class FakeMachine extends Machine {
     public final Set<String> deadPorts = new HashSet<>();
     public boolean hasModule = true;
     public boolean showsDisk = true;
+    public final Set<Path> claimed = new HashSet<>();
 
     private final UUID namespace;
 
@@ -36,6 +37,11 @@ public final class FakeMachine extends Machine {
         put("/run/udev/control", "");
         put("/run/systemd/system/other.service", "");
         put("/usr/lib/systemd/system/mirach-disks.service", "");
+    }
+
+    @Override
+    protected boolean isClaimed(Path device) {
+        return claimed.contains(device);
     }
 
     public void put(String file, String text) {

@@ -85,6 +85,32 @@ class DiskPreparationIT {
         return DiskPreparation.check(host, List.of(disks), false).prepare(warnings::add, QUIET);
     }
 
+    /** As ZFS claims a disk: here a descriptor that only waits in a socket does. */
+    @Test
+    void aDeviceThatOnlyTheKernelHoldsIsRefused() throws Exception {
+        Process holder =
+                new ProcessBuilder(
+                                "python3",
+                                "-uc",
+                                """
+                                import os, socket, sys
+                                ends, claim = socket.socketpair(), os.open(sys.argv[1], os.O_EXCL)
+                                socket.send_fds(ends[0], [b"x"], [claim])
+                                os.close(claim)
+                                print()
+                                sys.stdin.read()
+                                """,
+                                device.toString())
+                        .start();
+        try {
+            assertThat(holder.getInputStream().read()).isEqualTo('\n');
+            assertRefused(ErrorCode.CONFLICT, "held by the kernel", device);
+        } finally {
+            holder.getOutputStream().close();
+            holder.waitFor();
+        }
+    }
+
     private String checksums() throws Exception {
         return sh("cksum " + String.join(" ", devices.stream().map(Path::toString).toList()));
     }
