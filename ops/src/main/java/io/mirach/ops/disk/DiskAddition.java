@@ -17,13 +17,17 @@ import java.util.function.Consumer;
 /** Prepares a further disk for a node that is running, and cleans up after a removed one. */
 public final class DiskAddition implements LocalDisks {
     @Override
-    public Optional<Plan> check(Path socket, Path disk, boolean wipe) throws InterruptedException {
+    public Optional<Plan> check(Path socket, Path disk, boolean wipe, boolean skipOverwrite)
+            throws InterruptedException {
         try {
             NodeHost host = new NodeHost(Path.of("/"), Files.getOwner(socket).getName());
             boolean service = new ServiceConfig(host).hasSocket(socket);
             if (BlockDevice.isAt(disk)) {
                 DiskPreparation steps =
                         DiskPreparation.check(host, List.of(disk), wipe, recoveryKey(socket));
+                if (skipOverwrite) {
+                    steps.skipOverwrite();
+                }
                 steps.adopted().forEach(owner -> requireMissing(socket, owner));
                 return Optional.of(
                         new Addition(host, steps, steps.dataDirs().get(0), true, service));

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 public final class DiskPreparation {
     private final NodeHost host;
     private final Optional<KeySource> encryption;
+    private boolean overwrites;
     private final List<PlannedDisk> disks = new ArrayList<>();
 
     /** Gives the recovery key. It is asked once, after the confirmation and before any change. */
@@ -53,6 +54,7 @@ public final class DiskPreparation {
             NodeHost host, List<Path> disks, boolean wipe, Optional<KeySource> encryption)
             throws InterruptedException {
         DiskPreparation plan = new DiskPreparation(host, encryption);
+        plan.overwrites = wipe;
         for (Path path : disks) {
             try {
                 plan.add(path, wipe);
@@ -62,6 +64,11 @@ public final class DiskPreparation {
         }
         DiskOwner.requireOneNode(plan.owners());
         return plan;
+    }
+
+    /** With {@code wipe}, a device is otherwise filled with zeroes before it is encrypted. */
+    public void skipOverwrite() {
+        overwrites = false;
     }
 
     static MirachException lacksRecoveryKey() {
@@ -226,7 +233,7 @@ public final class DiskPreparation {
                                         "This formats "
                                                 + devices
                                                 + ". Formatting erases all data on a device."
-                                                + leftovers()));
+                                                + overwriting()));
         Optional<RecoveryKey> key =
                 encryption.isPresent() ? Optional.of(encryption.get().get()) : Optional.empty();
         try (FileChannel lock = host.openLock()) {
@@ -239,7 +246,13 @@ public final class DiskPreparation {
                         .filter(adopted()::contains)
                         .ifPresent(own -> progress.println(own.described() + "; keeping it"));
                 progress.flush();
-                disk.prepare(host, key);
+                if (disk instanceof PlannedDevice device && isOverwritten(device)) {
+                    progress.println("overwriting it with zeroes; this takes hours on a hard disk");
+                    progress.flush();
+                    device.overwrite(host).prepare(host, key);
+                } else {
+                    disk.prepare(host, key);
+                }
             }
             new Sandbox(host).reload();
         } catch (IOException e) {
@@ -248,10 +261,14 @@ public final class DiskPreparation {
         return dataDirs();
     }
 
-    private String leftovers() {
-        return devices(PlannedDevice.Action.FORMAT)
-                        .anyMatch(device -> device.encrypted() && device.erased().isPresent())
-                ? " It does not overwrite them: earlier plaintext stays readable unless you sanitize the device first."
+    /** Also one that looks blank: only samples were read, and an earlier run may have been cut. */
+    private boolean isOverwritten(PlannedDevice device) {
+        return overwrites && device.encrypted() && device.action() == PlannedDevice.Action.FORMAT;
+    }
+
+    private String overwriting() {
+        return devices(PlannedDevice.Action.FORMAT).anyMatch(this::isOverwritten)
+                ? " Old plaintext is overwritten first, which takes hours on a hard disk."
                 : "";
     }
 

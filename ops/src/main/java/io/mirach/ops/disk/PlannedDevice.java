@@ -321,6 +321,18 @@ record PlannedDevice(
         new Sandbox(host).allow(host.file(MOUNT_POINTS));
     }
 
+    /** Encrypting leaves what it does not write. Returns the plan for the device, now blank. */
+    PlannedDevice overwrite(NodeHost host) throws IOException, InterruptedException {
+        requireUnchanged();
+        clear(host);
+        String file = device.file().toString();
+        // The start goes last: after an interruption, the device must not pass for a blank one.
+        host.run("blkdiscard", "--zeroout", "--step=1GiB", "--offset=1MiB", file);
+        host.run("blkdiscard", "--zeroout", "--length=1MiB", file);
+        return new PlannedDevice(
+                device, dataDir, uuid, encrypted, action, Optional.empty(), Optional.empty());
+    }
+
     /** Leaves the device unlocked, with a file system, and in crypttab. */
     private void encrypt(LuksDisk luks, Optional<RecoveryKey> key)
             throws IOException, InterruptedException {

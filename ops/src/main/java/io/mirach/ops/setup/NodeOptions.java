@@ -25,6 +25,12 @@ final class NodeOptions {
     boolean wipe;
 
     @Option(
+            names = "--skip-overwrite",
+            description =
+                    "With --wipe, do not fill a device with zeroes before it is encrypted. Only for one that holds no plaintext.")
+    boolean skipOverwrite;
+
+    @Option(
             names = "--name",
             paramLabel = "NAME",
             description =

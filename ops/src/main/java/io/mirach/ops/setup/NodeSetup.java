@@ -120,6 +120,9 @@ final class NodeSetup {
                         options.disks,
                         options.wipe,
                         newClustersKey.or(() -> invited.flatMap(Invited::recoveryKey)));
+        if (options.skipOverwrite) {
+            disks.skipOverwrite();
+        }
         List<Path> before = earlier.map(NodeConfig::dataDirs).orElse(List.of());
         List<Path> dataDirs = dataDirs(before, disks.dataDirs(), inUse);
         Keyring keyring =

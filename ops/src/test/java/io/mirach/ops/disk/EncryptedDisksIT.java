@@ -21,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** With loop devices and cryptsetup. A temporary directory holds /etc and /srv. */
@@ -93,6 +94,20 @@ class EncryptedDisksIT {
         return DiskPreparation.check(host, List.of(disk), wipe, Optional.of(key::publicHalf))
                 .prepare(warning -> {}, QUIET)
                 .get(0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, gone", "true, kept"})
+    void aUsedDiskLosesItsPlaintextUnlessTheUserSkipsThat(boolean skip, String plaintext)
+            throws Exception {
+        sh("yes plaintext | dd of=$dev bs=1M seek=290 count=8 iflag=fullblock conv=fsync");
+        DiskPreparation plan =
+                DiskPreparation.check(host, List.of(device), true, Optional.of(key::publicHalf));
+        if (skip) {
+            plan.skipOverwrite();
+        }
+        plan.prepare(warning -> {}, QUIET);
+        assertThat(sh("grep -qa plaintext $dev && echo kept || echo gone")).isEqualTo(plaintext);
     }
 
     private Path prepareWithData() throws Exception {

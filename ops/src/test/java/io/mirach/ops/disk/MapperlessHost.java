@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A machine with the real cryptsetup, for kernels without device-mapper: a key that passes opens
@@ -67,6 +68,14 @@ final class MapperlessHost extends NodeHost {
             super.run("losetup", "-d", mapping.toRealPath().toString());
             Files.delete(mapping);
             return "";
+        }
+        if (program.equals("mkfs.ext4")) {
+            // A loop device would discard what a hard disk keeps.
+            return super.run(
+                    program,
+                    Stream.of(arguments)
+                            .map(word -> word.replaceFirst("^-E", "-Enodiscard,"))
+                            .toArray(String[]::new));
         }
         return super.run(program, arguments);
     }

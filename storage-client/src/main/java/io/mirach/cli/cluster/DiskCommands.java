@@ -136,6 +136,12 @@ public final class DiskCommands {
         @Option(names = "--wipe", description = "Also format a device that is not blank.")
         boolean wipe;
 
+        @Option(
+                names = "--skip-overwrite",
+                description =
+                        "With --wipe, do not fill a device with zeroes before it is encrypted. Only for one that holds no plaintext.")
+        boolean skipOverwrite;
+
         @Override
         protected List<AdminCall> requests() {
             return List.of(ClusterCalls.addDisk(node, new AddDiskRequest(path)));
@@ -171,7 +177,8 @@ public final class DiskCommands {
                 return Optional.empty();
             }
             try {
-                Optional<LocalDisks.Plan> plan = disks.get().check(socket, Path.of(path), wipe);
+                Optional<LocalDisks.Plan> plan =
+                        disks.get().check(socket, Path.of(path), wipe, skipOverwrite);
                 plan.ifPresent(checked -> requireAllowed(client, checked.dataDir()));
                 return plan;
             } catch (InterruptedException e) {

@@ -36,9 +36,11 @@ public interface LocalDisks {
      *
      * @param socket the admin socket of the node
      * @param wipe whether a device may be formatted although it is not blank
+     * @param skipOverwrite whether it is then encrypted without being filled with zeroes
      * @return empty if the node should get the path as it is
      */
-    Optional<Plan> check(Path socket, Path disk, boolean wipe) throws InterruptedException;
+    Optional<Plan> check(Path socket, Path disk, boolean wipe, boolean skipOverwrite)
+            throws InterruptedException;
 
     /** Called once the cluster has removed a data dir from the node with that admin socket. */
     void removed(Path socket, Path dataDir, PrintWriter progress) throws InterruptedException;
