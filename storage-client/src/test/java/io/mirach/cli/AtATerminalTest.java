@@ -31,6 +31,7 @@ class AtATerminalTest extends CliOnFakeServer {
 
     @ParameterizedTest
     @CsvSource({
+        "volume rm db --permanent, DELETE /v1/volumes/db?now=true",
         "trash purge --all,   DELETE /v1/trash",
         "snapshot rm db@one,  DELETE /v1/volumes/db/snapshots/one"
     })

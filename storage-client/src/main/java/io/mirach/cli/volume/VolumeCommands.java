@@ -383,6 +383,9 @@ public final class VolumeCommands {
                                 + " while clones need them.")
         boolean deferred;
 
+        @Option(names = "--yes", description = "Do not ask for confirmation at a terminal.")
+        boolean yes;
+
         @Override
         protected List<AdminCall> requests() {
             requireOneFate();
@@ -449,6 +452,9 @@ public final class VolumeCommands {
         protected void change(AdminClient client, PrintWriter out) {
             names.forEach(VolumeCommands::checkedName);
             requireOneFate();
+            if (now) {
+                confirmLoss(client, yes);
+            }
             for (String name : names) {
                 if (keepSnapshots) {
                     new PlatformClient(client).deleteKeepingSnapshots(name, now);

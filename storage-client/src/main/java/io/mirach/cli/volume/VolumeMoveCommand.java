@@ -82,6 +82,11 @@ final class VolumeMoveCommand extends ChangeCommand {
     boolean discardOld;
 
     @Option(
+            names = "--yes",
+            description = "With --discard-old, do not ask for confirmation at a terminal.")
+    boolean yes;
+
+    @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             description = "The output format: table, json or yaml. Default: table.")
@@ -168,6 +173,9 @@ final class VolumeMoveCommand extends ChangeCommand {
                                     .forEach(out::println),
                     out);
             return;
+        }
+        if (discardOld) {
+            confirmLoss(client, yes);
         }
         if (waits) {
             // From now on the client follows this volume through a rename, and takes no successor
