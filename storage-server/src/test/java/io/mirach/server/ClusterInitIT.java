@@ -3,14 +3,21 @@ package io.mirach.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeInitRequest;
+import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,6 +56,38 @@ class ClusterInitIT {
                                     0));
             assertRefused(cluster::init, ErrorCode.ALREADY_INITIALISED);
             assertThat(cluster.admin(0).node().initialised()).isFalse();
+        }
+    }
+
+    @Test
+    void anOpenClusterBeyondLoopbackMustBeAskedFor() throws Exception {
+        String own =
+                NetworkInterface.networkInterfaces()
+                        .flatMap(NetworkInterface::inetAddresses)
+                        .filter(ip -> ip instanceof Inet4Address && !ip.isLoopbackAddress())
+                        .map(InetAddress::getHostAddress)
+                        .findFirst()
+                        .orElse("");
+        assumeFalse(own.isEmpty(), "this machine has only loopback");
+        try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
+            cluster.reconfigure(
+                    2,
+                    config ->
+                            NodeDraft.edited(
+                                    config,
+                                    draft ->
+                                            draft.nativeAddress =
+                                                    new NodeAddress(
+                                                            own, draft.nativeAddress.port())));
+            cluster.startAll();
+            assertThatThrownBy(cluster::init).hasMessageContaining("node-3' listens at " + own);
+            assertThat(cluster.admin(0).node().initialised()).isFalse();
+
+            AdminCall asked =
+                    ClusterCalls.initClusterWithoutAuthentication(
+                            new InitRequest(cluster.httpAddresses(), 1));
+            assertThat(cluster.admin().calls().one(asked, ClusterView.class).initialised())
+                    .isTrue();
         }
     }
 

@@ -14,6 +14,11 @@ public final class ClusterCalls {
         return AdminCall.post(Routes.CLUSTER_INIT, request);
     }
 
+    /** The same for nodes that other machines can reach. Those then have full access. */
+    public static AdminCall initClusterWithoutAuthentication(InitRequest request) {
+        return AdminCall.post(Routes.CLUSTER_INIT + "?no-authentication=true", request);
+    }
+
     public static AdminCall upgrade() {
         return new AdminCall("POST", Routes.CLUSTER_UPGRADE, Optional.empty(), true);
     }

@@ -49,13 +49,13 @@ public final class ClusterCommands {
                         + " requires authentication, and prints the join commands for the other"
                         + " nodes.",
                 "With --endpoint set to every node's HTTP address, it creates a"
-                        + " cluster without authentication, from nodes that have no state-dir."
+                        + " cluster without authentication, from nodes that have no state-dir. Beyond loopback, that needs --no-authentication."
             },
             footer = {
                 "",
                 "Examples:",
                 "  mirach cluster init",
-                "  mirach cluster init --endpoint node1:7480,node2:7480,node3:7480"
+                "  mirach cluster init --endpoint node1:7480,node2:7480,node3:7480 --no-authentication"
             })
     static final class Init extends ChangeCommand {
         private static final int MIN_NODES = 3;
@@ -78,6 +78,12 @@ public final class ClusterCommands {
                         "The initial number of nodes in a cluster with authentication."
                                 + " Default: ${DEFAULT-VALUE}.")
         int nodes;
+
+        @Option(
+                names = "--no-authentication",
+                description =
+                        "With --endpoint: give full access to anyone who reaches a port of the nodes.")
+        boolean noAuthentication;
 
         @Override
         protected boolean isForThisNode() {
@@ -122,12 +128,20 @@ public final class ClusterCommands {
                     placementGroups);
         }
 
+        private AdminCall init() {
+            return noAuthentication
+                    ? ClusterCalls.initClusterWithoutAuthentication(body())
+                    : ClusterCalls.initCluster(body());
+        }
+
         @Override
         protected List<AdminCall> requests() {
-            return List.of(
-                    isForThisNode()
-                            ? AccessCalls.found(founding())
-                            : ClusterCalls.initCluster(body()));
+            if (noAuthentication && isForThisNode()) {
+                throw new MirachException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        "--no-authentication needs --endpoint, with every node's HTTP address");
+            }
+            return List.of(isForThisNode() ? AccessCalls.found(founding()) : init());
         }
 
         @Override
@@ -173,7 +187,7 @@ public final class ClusterCommands {
             }
             Progress progress = progress();
             progress.tell("forming a cluster of " + String.join(", ", body().nodes()));
-            ClusterView cluster = client.initCluster(body());
+            ClusterView cluster = client.calls().one(init(), ClusterView.class);
             StatusView status =
                     progress.watch(
                             client::status,

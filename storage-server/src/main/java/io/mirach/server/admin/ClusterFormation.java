@@ -18,8 +18,12 @@ import java.util.Optional;
 
 /** How a node comes into a cluster. Each step is safe to repeat. Blocks. Thread-safe. */
 public interface ClusterFormation {
-    /** Forms an open cluster of nodes that belong to none. */
-    ClusterView form(InitRequest request);
+    /**
+     * Forms an open cluster of nodes that belong to none.
+     *
+     * @param beyondLoopback whether they may listen where other machines reach them
+     */
+    ClusterView form(InitRequest request, boolean beyondLoopback);
 
     /** Begins a closed cluster here, and makes the codes for its other nodes. */
     FoundingView found(FoundRequest request);

@@ -10,6 +10,8 @@ import io.mirach.metrics.Metrics;
 import io.mirach.model.trust.Permission;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.LinkMtu;
+import io.mirach.server.admin.http.Parameter;
+import io.mirach.server.admin.http.Query;
 import java.util.List;
 import java.util.Optional;
 
@@ -52,9 +54,16 @@ final class OwnRoutes {
                         NodeView.class, (node, request, body) -> node.control().initialise(body));
         routes.post(Routes.CLUSTER_INIT, Permission.ADMINISTER)
                 .named("initCluster", "Form an open cluster of new nodes")
+                .takes(Parameter.NO_AUTHENTICATION)
                 .body(InitRequest.class)
                 .answersHere(
-                        ClusterView.class, (node, request, body) -> node.formation().form(body));
+                        ClusterView.class,
+                        (node, request, body) ->
+                                node.formation()
+                                        .form(
+                                                body,
+                                                Query.of(request)
+                                                        .isSet(Parameter.NO_AUTHENTICATION)));
         routes.get(Routes.CLUSTER, Permission.LOCATE)
                 .named("getCluster", "Show the cluster as this node knows it")
                 .answersHere(ClusterView.class, (node, request) -> cluster(node, request));

@@ -120,7 +120,7 @@ class AdminServerTest {
         }
 
         @Override
-        public ClusterView form(InitRequest request) {
+        public ClusterView form(InitRequest request, boolean beyondLoopback) {
             return refuse(request);
         }
 

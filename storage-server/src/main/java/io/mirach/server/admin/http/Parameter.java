@@ -38,6 +38,8 @@ public enum Parameter {
     LIMIT(Type.NUMBER, ClusterLevel.MAP_IN_PARTS),
     /** Only those of this name. */
     NAME(Type.TEXT, 0),
+    /** Form the cluster although other machines can reach it, and so have full access. */
+    NO_AUTHENTICATION(Type.BOOLEAN, 0),
     /** Delete it for good, without the trash. */
     NOW(Type.BOOLEAN, 0),
     /** The backup with this number. */

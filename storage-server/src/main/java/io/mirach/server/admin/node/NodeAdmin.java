@@ -73,6 +73,9 @@ public final class NodeAdmin {
         boolean joins = known != null && known.duty().state() == NodeDuty.State.JOINING;
         requireAddable(request, image, view, known);
         requireRelease(view);
+        if (leader.state().security().isEmpty()) {
+            Exposure.requireNoneAdded(image, view);
+        }
         if (requiresEncryption()) {
             DiskEncryptionCalls.requireEncrypted(client, view);
         }

@@ -15,6 +15,7 @@ import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.NodeControl;
+import io.mirach.server.admin.node.Exposure;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.metadata.trust.Security;
@@ -78,14 +79,14 @@ public final class ClusterInit {
     }
 
     /** Safe to repeat after an interruption. */
-    ClusterView form(InitRequest request) {
+    ClusterView form(InitRequest request, boolean beyondLoopback) {
         if (!oneAtATime.tryLock()) {
             throw new MirachException(
                             ErrorCode.CONFLICT, "a cluster is being formed by this node already")
                     .withRemedy("wait for it; see 'mirach cluster show'");
         }
         try {
-            return formAlone(request);
+            return formAlone(request, beyondLoopback);
         } catch (IOException e) {
             throw new MirachException(
                     ErrorCode.INTERNAL,
@@ -98,11 +99,11 @@ public final class ClusterInit {
 
     /** The same for nodes that have joined this one; see {@link Founding}. */
     void formClosed(InitRequest request, Security first) {
-        form(request);
+        form(request, /* beyondLoopback= */ true);
         membership.log(new TrustCommand.Secure(first));
     }
 
-    private ClusterView formAlone(InitRequest request) throws IOException {
+    private ClusterView formAlone(InitRequest request, boolean beyondLoopback) throws IOException {
         Set<String> addresses = addresses(request);
         Optional<ClusterImage> formed = membership.image().filter(i -> i.version() > 0);
         if (formed.isPresent()) {
@@ -110,6 +111,9 @@ public final class ClusterInit {
             return answerOfFormed(formed.get(), addresses);
         }
         Map<String, NodeView> views = look(addresses);
+        if (!beyondLoopback) {
+            views.values().forEach(ClusterInit::requireLoopback);
+        }
         InitPlan plan = readPlan().orElse(null);
         if (plan == null) {
             requireNew(views);
@@ -206,6 +210,18 @@ public final class ClusterInit {
 
     private AdminClient client(String address) {
         return new AdminClient(List.of(HttpEndpoint.parse(address)), credentials);
+    }
+
+    private static void requireLoopback(NodeView view) {
+        Optional<String> exposed = Exposure.of(view);
+        if (exposed.isPresent()) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "node '%s' listens at %s, so anyone who reaches it would have full access"
+                                    .formatted(view.name(), exposed.get()))
+                    .withRemedy(
+                            "give each node a state-dir, and run 'mirach cluster init' as root on the first, without --endpoint; or add --no-authentication");
+        }
     }
 
     private static void requireNew(Map<String, NodeView> views) {

@@ -72,14 +72,14 @@ public final class NodeFormation implements ClusterFormation {
     }
 
     @Override
-    public ClusterView form(InitRequest request) {
+    public ClusterView form(InitRequest request, boolean beyondLoopback) {
         if (security.authenticator().isClosed()) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "this node has a state-dir, so it forms no open cluster")
                     .withRemedy("on it, as root and without --endpoint: mirach cluster init");
         }
-        return init.form(request);
+        return init.form(request, beyondLoopback);
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.mirach.ops.chaos.cluster;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
+import io.mirach.admin.ClusterView;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeDutyRequest;
@@ -253,7 +255,11 @@ public final class Cluster implements AutoCloseable {
         for (ClusterNode node : nodes) {
             awaitAnswer(node);
         }
-        admin.initCluster(new InitRequest(endpoints(), groupsAtInit()));
+        admin.calls()
+                .one(
+                        ClusterCalls.initClusterWithoutAuthentication(
+                                new InitRequest(endpoints(), groupsAtInit())),
+                        ClusterView.class);
         finishStart();
     }
 
