@@ -1,7 +1,9 @@
 package io.mirach.raft.ratis;
 
+import io.mirach.raft.LogPosition;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ratis.lease.LeaseTimer;
+import io.mirach.raft.ratis.peer.Standing;
 import io.mirach.raft.ratis.peer.VoteGuard;
 import java.io.IOException;
 import java.util.Optional;
@@ -13,7 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What the guard of votes sees of a host's groups. Thread-safe. */
-record GuardedReplicas(RatisGroups groups, LeaseTimer timer, RaftHostConfig config)
+record GuardedReplicas(
+        RatisGroups groups, Recollections recollections, LeaseTimer timer, RaftHostConfig config)
         implements VoteGuard.Replicas {
     private static final Logger LOG = LoggerFactory.getLogger(GuardedReplicas.class);
 
@@ -50,6 +53,21 @@ record GuardedReplicas(RatisGroups groups, LeaseTimer timer, RaftHostConfig conf
     @Override
     public void led(UUID groupId) {
         groups.find(groupId).ifPresent(group -> group.votingRight().led());
+    }
+
+    @Override
+    public boolean admits(UUID groupId, LogPosition candidatesLast) {
+        return recollections.admits(groupId, candidatesLast);
+    }
+
+    @Override
+    public Standing standing(UUID groupId) throws IOException {
+        return recollections.standing(groupId);
+    }
+
+    @Override
+    public void sent(UUID groupId, boolean committedLongAgo) {
+        recollections.sent(groupId, committedLongAgo);
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -84,8 +85,8 @@ final class RatisGroups {
 
     // ---- The start ----
 
-    /** Ratis opens whatever it finds, so what is lost is set aside before. */
-    void checkReplicas(Peer self) throws IOException {
+    /** Ratis opens whatever it finds, so what is lost is set aside before. Returns the rest. */
+    Set<UUID> checkReplicas(Peer self) throws IOException {
         succession(self).finishAll();
         succession(self).assessLost();
         for (UUID id : replicas.found()) {
@@ -95,6 +96,7 @@ final class RatisGroups {
                 replicas.lose(id, e.getMessage(), clock.get());
             }
         }
+        return Set.copyOf(opened.keySet());
     }
 
     /** Called by Ratis when a group is created or found on disk. */

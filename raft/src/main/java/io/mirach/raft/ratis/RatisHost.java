@@ -59,6 +59,7 @@ public final class RatisHost implements RaftHost {
     private final HostThreads threads;
     private final RatisGroups groups;
     private final Histories histories;
+    private final Recollections recollections;
     private final VoteGuard guard;
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -87,11 +88,12 @@ public final class RatisHost implements RaftHost {
                         config.readLeaseInterval());
         this.threads = HostThreads.of(shortId);
         this.groups = new RatisGroups(replicas, stateMachines, this::now, new ServedHere());
+        this.recollections = new Recollections(config.peerId(), groups, timer::nanoTime);
         this.guard =
                 new VoteGuard(
                         config.storageDir(),
                         this::failed,
-                        new GuardedReplicas(groups, timer, config));
+                        new GuardedReplicas(groups, recollections, timer, config));
         this.histories = new Histories(groups, timer::nanoTime, this::outvoted);
     }
 
@@ -163,7 +165,7 @@ public final class RatisHost implements RaftHost {
         CacheEviction.requireOwnSegments();
         config.memory().hostOpened(config.peerId());
         RaftProperties properties = RatisSettings.of(config);
-        groups.checkReplicas(new Peer(config.peerId(), config.address()));
+        recollections.found(groups.checkReplicas(new Peer(config.peerId(), config.address())));
         server =
                 RaftServer.newBuilder()
                         .setServerId(PeerIds.raftPeerId(config.peerId()))
@@ -183,6 +185,7 @@ public final class RatisHost implements RaftHost {
         groups.serve(server);
         leases.start();
         histories.start(threads.histories());
+        recollections.start(threads.histories());
         timer.schedule(this::watch, WATCH_INTERVAL_NANOS);
     }
 

@@ -84,6 +84,40 @@ class BackInTimeIT extends ThreeVoters {
         assertThat(lateMs[lateMs.length / 2]).isLessThan(400);
     }
 
+    private static void startAsNewProcess(Node node) {
+        node.stop();
+        Recollections.DOUBTED.remove(node.id);
+        node.start();
+    }
+
+    @Test
+    void aNewProcessWaitsForTheReplicaWithTheLastWrites() throws IOException {
+        backUp(other);
+        third.stop();
+        write("acknowledged");
+        leader.stop();
+        Recollections.DOUBTED.remove(other.id);
+        restore(other);
+        startAsNewProcess(third);
+
+        await().during(A_WHILE).until(() -> !other.log(group).leads() && !third.log(group).leads());
+        startAsNewProcess(leader);
+
+        assertThat(cluster.converged(group)).contains("acknowledged");
+    }
+
+    @Test
+    void aRestartBesideARunningReplicaDoesNotWaitForADeadOne() {
+        third.stop();
+        write("acknowledged");
+        for (Node node : List.of(leader, other)) {
+            startAsNewProcess(node);
+            write("goes on");
+            await().until(() -> Recollections.DOUBTED.get(node.id).isEmpty());
+        }
+        assertThat(cluster.converged(group)).contains("acknowledged");
+    }
+
     /** The witness ends in a lower term than the others' next, in the same, or in a higher one. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 3})

@@ -59,6 +59,9 @@ final class PeerFrame {
     /** Request and reply are the bytes of {@link Exchanges}. */
     static final byte EXCHANGE = 0x16;
 
+    /** Asks for a replica's {@link Standing}. */
+    static final byte STANDING = 0x17;
+
     /** Larger than a jumbo frame. */
     static final MessageLite PADDING = BytesValue.of(ByteString.copyFrom(new byte[10_000]));
 
@@ -118,7 +121,7 @@ final class PeerFrame {
     }
 
     static ByteBuf welcome(ByteBufAllocator allocator) {
-        return header(allocator, WELCOME, VERSION, 1).writeByte(EXCHANGE);
+        return header(allocator, WELCOME, VERSION, 1).writeByte(STANDING);
     }
 
     /** Decodes the body of {@link #WELCOME}. Older releases send nothing, or the byte 1. */

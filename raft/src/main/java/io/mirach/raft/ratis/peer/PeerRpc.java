@@ -206,6 +206,7 @@ final class PeerRpc implements RaftServerRpc {
         requireSameHistory(request.getServerRequest());
         // Only now: by comparing, a mixed replica too finds out that it was outvoted.
         settings.guard().requireUnmixed(request.getServerRequest());
+        settings.guard().requireFarEnough(request);
         RequestVoteReplyProto reply =
                 call(
                         PeerFrame.VOTE,
@@ -258,6 +259,34 @@ final class PeerRpc implements RaftServerRpc {
                             }
                         },
                         server.threads());
+    }
+
+    /** Never fails: empty if the peer gives no answer in time. */
+    CompletableFuture<Optional<Standing>> standing(UUID group, UUID peer) {
+        PeerLink link = links.get(peer);
+        if (link == null) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        RaftRpcRequestProto header =
+                RaftRpcRequestProto.newBuilder()
+                        .setReplyId(RaftPeerId.valueOf(peer.toString()).toByteString())
+                        .setRaftGroupId(
+                                ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.valueOf(group)))
+                        .build();
+        return link.callIfKnown(PeerFrame.STANDING, header)
+                .thenApply(
+                        told -> {
+                            try {
+                                return Optional.of(
+                                        told.isPresent()
+                                                ? Standing.decode(told.get())
+                                                : Standing.OF_OLDER_RELEASE);
+                            } catch (IOException e) {
+                                throw new CompletionException(e);
+                            }
+                        })
+                .orTimeout(settings.callTimeoutMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> Optional.empty());
     }
 
     @Override

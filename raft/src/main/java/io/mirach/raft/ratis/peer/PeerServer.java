@@ -206,12 +206,16 @@ final class PeerServer {
                 case PeerFrame.PROBE ->
                         reply(call, body.length == 0 ? PeerFrame.NOTHING : PeerFrame.PADDING);
                 case PeerFrame.EXCHANGE -> exchange(call, body);
-                case PeerFrame.HISTORY -> {
+                case PeerFrame.HISTORY, PeerFrame.STANDING -> {
                     var request = PeerFrame.decode(RaftRpcRequestProto.parser(), body);
+                    UUID group = VoteGuard.group(request);
                     later(
                             call,
                             request,
-                            () -> settings.histories().of(VoteGuard.group(request)).encode());
+                            () ->
+                                    kind == PeerFrame.HISTORY
+                                            ? settings.histories().of(group).encode()
+                                            : settings.guard().replicas().standing(group).encode());
                 }
                 case PeerFrame.VOTE -> {
                     var request = PeerFrame.decode(RequestVoteRequestProto.parser(), body);
@@ -333,6 +337,7 @@ final class PeerServer {
                             ? new BacklogRefusedException()
                             : new IOException("no disk space for entries until some is freed");
                 }
+                settings.guard().sent(request);
                 if (hasMembers(request)) {
                     ListenerTimer.end(division);
                 }

@@ -1,6 +1,8 @@
 package io.mirach.raft.ratis.peer;
 
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.rpc.RpcType;
@@ -45,6 +47,12 @@ public final class PeerTransportFactory implements ServerFactory {
     /** See {@link io.mirach.raft.RaftHost#reach}. */
     public static void reach(RaftServer server, UUID peer, String address) {
         ((PeerRpc) server.getServerRpc()).reach(peer, HostPort.parse(address));
+    }
+
+    /** Asks a peer about its replica. Never fails: empty if it gives no answer in time. */
+    public static CompletableFuture<Optional<Standing>> standing(
+            RaftServer server, UUID group, UUID peer) {
+        return ((PeerRpc) server.getServerRpc()).standing(group, peer);
     }
 
     public static Exchanges exchanges(RaftServer server) {

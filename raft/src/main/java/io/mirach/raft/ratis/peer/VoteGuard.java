@@ -1,6 +1,7 @@
 package io.mirach.raft.ratis.peer;
 
 import io.mirach.raft.DurableFiles;
+import io.mirach.raft.LogPosition;
 import io.mirach.raft.ratis.disk.GivenVotes;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
@@ -10,9 +11,11 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.util.ProtoUtils;
 
 /**
@@ -64,6 +67,19 @@ public final class VoteGuard {
          * @throws IOException if it must not do so yet
          */
         void asks(UUID groupId) throws IOException;
+
+        /** Whether a candidate with that log has all that the replica here may have forgotten. */
+        default boolean admits(UUID groupId, LogPosition candidatesLast) {
+            return true;
+        }
+
+        /** Blocks. Fails if the replica is here, but not open. */
+        default Standing standing(UUID groupId) throws IOException {
+            return Standing.NONE;
+        }
+
+        /** The group's leader has sent entries. */
+        default void sent(UUID groupId, boolean committedLongAgo) {}
 
         /** Whether the replica, which misses a leader, still leaves the election to others. */
         default boolean holdsBack(UUID groupId) {
@@ -122,6 +138,7 @@ public final class VoteGuard {
     RequestVoteReplyProto vote(RequestVoteRequestProto request, Call<RequestVoteReplyProto> vote)
             throws IOException {
         UUID group = group(request.getServerRequest());
+        requireFarEnough(request);
         RequestVoteReplyProto reply;
         synchronized (lock(request.getServerRequest())) {
             Optional<RequestVoteReplyProto> amidChange = replicas.voteAmidChange(group, request);
@@ -163,6 +180,21 @@ public final class VoteGuard {
         }
         replicas.excluded(group(request.getServerRequest()));
         return reply.toBuilder().setShouldShutdown(false).build();
+    }
+
+    /** Neither a candidate nor a voter relies on a log that may have gone back in time. */
+    void requireFarEnough(RequestVoteRequestProto request) throws IOException {
+        UUID group = group(request.getServerRequest());
+        TermIndexProto last = request.getCandidateLastEntry();
+        if (!replicas.admits(group, new LogPosition(last.getTerm(), last.getIndex()))) {
+            throw new IOException("another replica of " + group + " may have newer entries");
+        }
+    }
+
+    void sent(AppendEntriesRequestProto request) {
+        if (request.getEntriesCount() > 0) {
+            replicas.sent(group(request.getServerRequest()), ToldCommits.isFarBehind(request));
+        }
     }
 
     boolean isMixed(RaftRpcRequestProto request) {

@@ -1,0 +1,41 @@
+package io.mirach.raft.ratis.peer;
+
+import io.mirach.raft.LogPosition;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.nio.ByteBuffer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.BytesValue;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What a replica tells one that has started, and may have gone back in time.
+ *
+ * @param last the end of its log; {@link LogPosition#NONE} if it could not lead with it
+ * @param witness whether it kept up with a leader until lately, and so misses no commit
+ */
+@NullMarked
+public record Standing(LogPosition last, boolean witness) {
+    /** Of a host without that replica. */
+    public static final Standing NONE = new Standing(LogPosition.NONE, false);
+
+    /** It cannot tell, and a rolling upgrade must not wait for it. */
+    static final Standing OF_OLDER_RELEASE = new Standing(LogPosition.NONE, true);
+
+    private static final int BYTES = 2 * Long.BYTES + 1;
+
+    BytesValue encode() {
+        ByteBuffer out = ByteBuffer.allocate(BYTES);
+        out.putLong(last.term()).putLong(last.index()).put((byte) (witness ? 1 : 0));
+        return BytesValue.of(ByteString.copyFrom(out.flip()));
+    }
+
+    /** Ignores what later releases append. */
+    static Standing decode(byte[] body) throws IOException {
+        ByteBuffer in = BytesValue.parseFrom(body).getValue().asReadOnlyByteBuffer();
+        if (in.remaining() < BYTES) {
+            throw new ProtocolException("a standing of " + in.remaining() + " bytes");
+        }
+        return new Standing(new LogPosition(in.getLong(), in.getLong()), in.get() != 0);
+    }
+}
