@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -163,6 +164,12 @@ public interface RaftHost extends AutoCloseable {
      * the longest election timeout before it asks for votes. Not stored. Never blocks.
      */
     void standLast(UUID groupId, boolean last);
+
+    /**
+     * While allowed, keeps the file {@code counters} beside the storage dir, by which peers can
+     * tell that a disk has gone back in time. Never blocks.
+     */
+    default void keepCounters(BooleanSupplier allowed) {}
 
     /**
      * Sends a peer a message of this host's user, on a connection that carries no entries. Never

@@ -61,8 +61,8 @@ record GuardedReplicas(
     }
 
     @Override
-    public Standing standing(UUID groupId) throws IOException {
-        return recollections.standing(groupId);
+    public Standing standing(UUID groupId, UUID asker) throws IOException {
+        return recollections.standing(groupId, asker);
     }
 
     @Override

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.RaftProperties;
@@ -73,7 +74,8 @@ public final class RatisHost implements RaftHost {
             StateMachines stateMachines,
             ReadLease.Channel leaseChannel,
             FailureListener failureListener,
-            BackfillListener backfillListener) {
+            BackfillListener backfillListener)
+            throws IOException {
         this.config = config;
         this.failureListener = failureListener;
         this.backfillListener = backfillListener;
@@ -88,13 +90,17 @@ public final class RatisHost implements RaftHost {
                         config.readLeaseInterval());
         this.threads = HostThreads.of(shortId);
         this.groups = new RatisGroups(replicas, stateMachines, this::now, new ServedHere());
-        this.recollections = new Recollections(config.peerId(), groups, timer::nanoTime);
+        this.recollections = new Recollections(config, groups, timer::nanoTime);
         this.guard =
                 new VoteGuard(
                         config.storageDir(),
                         this::failed,
                         new GuardedReplicas(groups, recollections, timer, config));
         this.histories = new Histories(groups, timer::nanoTime, this::outvoted);
+    }
+
+    Recollections recollections() {
+        return recollections;
     }
 
     private Instant now() {
@@ -319,6 +325,11 @@ public final class RatisHost implements RaftHost {
             done.completeExceptionally(new IOException("the Raft host is closed", e));
         }
         return done;
+    }
+
+    @Override
+    public void keepCounters(BooleanSupplier allowed) {
+        recollections.keepCounters(allowed);
     }
 
     @Override

@@ -48,14 +48,18 @@ final class Recollection {
         LEADS
     }
 
-    /** To be called several times a second, and before {@link #isWitness}. */
-    synchronized void observe(Contact contact, LogPosition last, long nowNanos) {
+    /**
+     * To be called several times a second, and before {@link #isWitness}.
+     *
+     * @param wentBack whether its disk is known to have; then it waits without a limit
+     */
+    synchronized void observe(Contact contact, LogPosition last, boolean wentBack, long nowNanos) {
         if (nowNanos - seenNanos >= STALL_NANOS) {
             keptUpNanos = OptionalLong.empty();
             awakeFromNanos = nowNanos + STALL_NANOS;
         }
         seenNanos = Math.max(seenNanos, nowNanos);
-        if (contact != Contact.NONE) {
+        if (contact != Contact.NONE || wentBack) {
             waitingSinceNanos = nowNanos;
         }
         sure |=

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ratis.TestCluster.Node;
+import io.mirach.raft.ratis.disk.DiskCounters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,6 +94,8 @@ class BackInTimeIT extends ThreeVoters {
     @Test
     void aNewProcessWaitsForTheReplicaWithTheLastWrites() throws IOException {
         backUp(other);
+        cluster.nodes.forEach(node -> node.host.keepCounters(() -> true));
+        await().atMost(TestCluster.PATIENCE).until(() -> counters(third).of(other.id) > 0);
         third.stop();
         write("acknowledged");
         leader.stop();
@@ -101,9 +104,20 @@ class BackInTimeIT extends ThreeVoters {
         startAsNewProcess(third);
 
         await().during(A_WHILE).until(() -> !other.log(group).leads() && !third.log(group).leads());
+        await().until(() -> wentBack(other));
         startAsNewProcess(leader);
 
         assertThat(cluster.converged(group)).contains("acknowledged");
+        other.host.keepCounters(() -> true);
+        await().atMost(TestCluster.PATIENCE).until(() -> !wentBack(other));
+    }
+
+    private static DiskCounters counters(Node node) throws IOException {
+        return DiskCounters.open(node.directory.resolve("counters"), node.id);
+    }
+
+    private static boolean wentBack(Node node) {
+        return ((RatisHost) node.host).recollections().wentBack();
     }
 
     @Test

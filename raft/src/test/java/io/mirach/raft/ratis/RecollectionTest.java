@@ -17,17 +17,18 @@ class RecollectionTest {
 
     private Recollection replica = new Recollection(false, 0);
     private long now;
+    private boolean wentBack;
 
     private void pass(long nanos, Contact contact) {
         for (long end = now + nanos; now < end; ) {
             now += SECOND;
-            replica.observe(contact, OLD, now);
+            replica.observe(contact, OLD, wentBack, now);
         }
     }
 
     @Test
     void onceAllHaveAnsweredOnlyTheNewestLogMayLead() {
-        replica.heard(List.of(new Standing(OLD, false), new Standing(NEW, false)), 2);
+        replica.heard(List.of(new Standing(OLD, false, 0, 0), new Standing(NEW, false, 0, 0)), 2);
         pass(SECOND, Contact.NONE);
 
         assertThat(replica.admits(OLD)).isFalse();
@@ -36,7 +37,7 @@ class RecollectionTest {
 
     @Test
     void aVoterThatIsAwayIsAwaitedForAMinuteAfterTheLastLeader() {
-        replica.heard(List.of(new Standing(OLD, false)), 2);
+        replica.heard(List.of(new Standing(OLD, false, 0, 0)), 2);
         pass(2 * PATIENCE_NANOS, Contact.LAGS);
         pass(PATIENCE_NANOS - SECOND, Contact.NONE);
         assertThat(replica.admits(NEW)).isFalse();
@@ -46,8 +47,17 @@ class RecollectionTest {
     }
 
     @Test
+    void aDiskThatIsKnownToHaveGoneBackWaitsWithoutALimit() {
+        wentBack = true;
+        replica.heard(List.of(new Standing(NEW, false, 0, 0)), 2);
+        pass(10 * PATIENCE_NANOS, Contact.NONE);
+
+        assertThat(replica.admits(NEW)).isFalse();
+    }
+
+    @Test
     void aWitnessSparesTheWait() {
-        replica.heard(List.of(new Standing(NEW, true)), 2);
+        replica.heard(List.of(new Standing(NEW, true, 0, 0)), 2);
 
         assertThat(replica.admits(OLD)).isFalse();
         assertThat(replica.admits(NEW)).isTrue();

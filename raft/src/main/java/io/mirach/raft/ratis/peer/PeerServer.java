@@ -215,7 +215,7 @@ final class PeerServer {
                             () ->
                                     kind == PeerFrame.HISTORY
                                             ? settings.histories().of(group).encode()
-                                            : settings.guard().replicas().standing(group).encode());
+                                            : settings.guard().standing(group, peer).encode());
                 }
                 case PeerFrame.VOTE -> {
                     var request = PeerFrame.decode(RequestVoteRequestProto.parser(), body);

@@ -13,20 +13,20 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param last the end of its log; {@link LogPosition#NONE} if it could not lead with it
  * @param witness whether it kept up with a leader until lately, and so misses no commit
+ * @param counter its host's; see {@link io.mirach.raft.ratis.disk.DiskCounters}
+ * @param askersCounter the highest that it knows of the host that asks
  */
 @NullMarked
-public record Standing(LogPosition last, boolean witness) {
-    /** Of a host without that replica. */
-    public static final Standing NONE = new Standing(LogPosition.NONE, false);
-
+public record Standing(LogPosition last, boolean witness, long counter, long askersCounter) {
     /** It cannot tell, and a rolling upgrade must not wait for it. */
-    static final Standing OF_OLDER_RELEASE = new Standing(LogPosition.NONE, true);
+    static final Standing OF_OLDER_RELEASE = new Standing(LogPosition.NONE, true, 0, 0);
 
-    private static final int BYTES = 2 * Long.BYTES + 1;
+    private static final int BYTES = 4 * Long.BYTES + 1;
 
     BytesValue encode() {
         ByteBuffer out = ByteBuffer.allocate(BYTES);
         out.putLong(last.term()).putLong(last.index()).put((byte) (witness ? 1 : 0));
+        out.putLong(counter).putLong(askersCounter);
         return BytesValue.of(ByteString.copyFrom(out.flip()));
     }
 
@@ -36,6 +36,10 @@ public record Standing(LogPosition last, boolean witness) {
         if (in.remaining() < BYTES) {
             throw new ProtocolException("a standing of " + in.remaining() + " bytes");
         }
-        return new Standing(new LogPosition(in.getLong(), in.getLong()), in.get() != 0);
+        return new Standing(
+                new LogPosition(in.getLong(), in.getLong()),
+                in.get() != 0,
+                in.getLong(),
+                in.getLong());
     }
 }

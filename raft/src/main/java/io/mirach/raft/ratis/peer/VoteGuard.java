@@ -74,8 +74,8 @@ public final class VoteGuard {
         }
 
         /** Blocks. Fails if the replica is here, but not open. */
-        default Standing standing(UUID groupId) throws IOException {
-            return Standing.NONE;
+        default Standing standing(UUID groupId, UUID asker) throws IOException {
+            return Standing.OF_OLDER_RELEASE;
         }
 
         /** The group's leader has sent entries. */
@@ -189,6 +189,10 @@ public final class VoteGuard {
         if (!replicas.admits(group, new LogPosition(last.getTerm(), last.getIndex()))) {
             throw new IOException("another replica of " + group + " may have newer entries");
         }
+    }
+
+    Standing standing(UUID group, UUID asker) throws IOException {
+        return replicas.standing(group, asker);
     }
 
     void sent(AppendEntriesRequestProto request) {

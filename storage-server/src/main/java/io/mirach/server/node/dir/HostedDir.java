@@ -138,6 +138,7 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
             stores.close();
             throw e;
         }
+        host.keepCounters(() -> level.getAsInt() >= ClusterLevel.SAFE_DEFAULTS);
         // One that was opened is outvoted after the start, however soon.
         this.outvotedAtStart =
                 outvotedMap()

@@ -42,6 +42,8 @@ import org.slf4j.LoggerFactory;
  * mirach-dir.json    who it is; missing until the node is initialised
  * secured            empty; says that the node must not serve without its state-dir
  * disks.json         all data dirs of the node, from level 4 on
+ * cluster-time       as of the last minute, from level 7 on
+ * counters           by which peers notice that it was restored, from level 7 on
  * lock
  * mirach-ballast     space for a start on a full disk
  * raft/              logs
