@@ -53,7 +53,7 @@ public interface Runs {
                 if (from.isPresent()) {
                     VolumeIo.Changes told =
                             FutureFailure.await(
-                                    to.changes(from.get().id(), offset, length, PAGE_RUNS));
+                                    to.differences(from.get().id(), offset, length, PAGE_RUNS));
                     page = told.changed().iterator();
                     pageEnd = Math.min(end, told.coveredEndBlock());
                 } else {

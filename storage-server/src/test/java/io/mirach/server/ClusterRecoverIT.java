@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AddNodeRequest;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ChangesView;
 import io.mirach.admin.ClusterRecoverRequest;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateVolumeRequest;
@@ -174,8 +175,13 @@ class ClusterRecoverIT {
         assertThat(mirach("volume accept --all")).contains("one disk alone", "1 more");
         assertThat(mirach("volume accept --all --force"))
                 .contains("volume db is accepted", volume + " is accepted");
+        assertThat(admin.changes(new SnapshotName("db", snapshot), Optional.empty()).ranges())
+                .containsExactly(new ChangesView.Range(0, 2 * MIB));
         write(db, 2 * MIB, 4);
         admin.createSnapshot("db", new CreateSnapshotRequest("after"));
+        SnapshotName after = new SnapshotName("db", "after");
+        await().atMost(SOON).until(() -> admin.snapshot(after).state() == Snapshot.State.READY);
+        assertThat(admin.changes(after, Optional.empty()).ranges()).isEmpty();
         write(db, 2 * MIB, 5);
         requireNoOrdersFromFormerMembers();
 

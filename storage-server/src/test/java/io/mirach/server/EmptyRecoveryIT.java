@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ChangesView;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.PgView;
@@ -19,6 +20,7 @@ import io.mirach.admin.pool.PoolClient;
 import io.mirach.admin.pool.PoolSettings;
 import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
+import io.mirach.model.BlockRange;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
@@ -198,6 +200,22 @@ class EmptyRecoveryIT {
                         e -> assertThat(e.code()).isEqualTo(ErrorCode.CONFLICT));
         assertThat(admin.snapshot(SNAPSHOT).digest()).isEmpty();
         assertThat(exportedDigest("s1.mbk")).isNotEqualTo(lostDigest);
+    }
+
+    @Test
+    void allBlocksCountAsChangedSinceASnapshotFromBeforeIt() throws Exception {
+        AdminClient admin = cluster.admin();
+        awaitRecoverable();
+        admin.recover(group.id(), new RecoverRequest(Optional.empty(), true, true));
+        await().atMost(SOON).until(() -> admin.volume("vm1").state() == Volume.State.AVAILABLE);
+
+        long sizeBytes = (long) EXTENTS * EXTENT_BYTES;
+        assertThat(admin.changes(SNAPSHOT, Optional.empty()).ranges())
+                .containsExactly(new ChangesView.Range(0, sizeBytes));
+        AttachedVolume volume = attach("vm1");
+        long id = admin.snapshot(SNAPSHOT).id();
+        assertThat(volume.changes(id, 0, sizeBytes, 1).get(60, TimeUnit.SECONDS).changed())
+                .containsExactly(BlockRange.covering(0, sizeBytes));
     }
 
     /** Otherwise an increment would name a base that the snapshot no longer holds. */

@@ -101,7 +101,9 @@ public interface VolumeIo {
     /**
      * The runs of blocks that touch the range and may read otherwise than in a snapshot, ascending
      * and disjoint; all others read alike. What lies beyond the snapshot's end is compared with
-     * zeroes. Fails with NO_SUCH_SNAPSHOT also when the snapshot is deleted meanwhile.
+     * zeroes. All blocks count as changed since a snapshot from before a recovery, which may no
+     * longer be what the caller has copied. Fails with NO_SUCH_SNAPSHOT also when the snapshot is
+     * deleted meanwhile.
      *
      * @param snapshotId of this volume, older or newer than this
      * @param maxRuns as for {@link #allocation}
@@ -110,6 +112,12 @@ public interface VolumeIo {
             long snapshotId, long offsetBytes, long lengthBytes, int maxRuns) {
         return CompletableFuture.failedFuture(
                 new MirachException(ErrorCode.NO_SUCH_SNAPSHOT, name() + " has no snapshots"));
+    }
+
+    /** As {@link #changes}, for a caller that compares with what the snapshot holds now. */
+    default CompletableFuture<Changes> differences(
+            long snapshotId, long offsetBytes, long lengthBytes, int maxRuns) {
+        return changes(snapshotId, offsetBytes, lengthBytes, maxRuns);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.mirach.client.routing.ExtentMapper.Part;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.IoLimits;
+import io.mirach.model.RecoveredHead;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -14,6 +15,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -350,6 +352,20 @@ class VolumeSession implements VolumeIo {
 
     @Override
     public final CompletableFuture<Changes> changes(
+            long snapshotId, long offsetBytes, long lengthBytes, int maxRuns) {
+        return differences(snapshotId, offsetBytes, lengthBytes, maxRuns)
+                .thenApply(
+                        told -> {
+                            if (!RecoveredHead.isAfter(life.volume(), snapshotId)) {
+                                return told;
+                            }
+                            BlockRange all = BlockRange.covering(offsetBytes, lengthBytes);
+                            return new Changes(all.endBlock(), List.of(all));
+                        });
+    }
+
+    @Override
+    public final CompletableFuture<Changes> differences(
             long snapshotId, long offsetBytes, long lengthBytes, int maxRuns) {
         return status(
                 offsetBytes,

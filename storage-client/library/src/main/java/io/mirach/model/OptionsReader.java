@@ -41,7 +41,10 @@ public final class OptionsReader extends JsonDeserializer<Object>
     private record Shape(JsonDeserializer<Object> nested, Set<Object> fields, boolean hasValues) {}
 
     private record Keyed(
-            VolumeOptions.Change options, Optional<VolumeKey> dataKey, Optional<Doubt> doubt) {}
+            VolumeOptions.Change options,
+            Optional<VolumeKey> dataKey,
+            Optional<Doubt> doubt,
+            Optional<Long> recoveredHead) {}
 
     @Override
     public JsonDeserializer<?> createContextual(DeserializationContext context, BeanProperty unused)
@@ -93,6 +96,7 @@ public final class OptionsReader extends JsonDeserializer<Object>
         VolumeOptions.Change options = VolumeOptions.Change.NONE;
         Optional<VolumeKey> dataKey = Optional.empty();
         Optional<Doubt> doubt = Optional.empty();
+        Optional<Long> recoveredHead = Optional.empty();
         for (; token == JsonToken.FIELD_NAME; token = in.nextToken()) {
             String name = in.currentName();
             Optional<VolumeOption<?>> option = optionNamed(name);
@@ -103,6 +107,8 @@ public final class OptionsReader extends JsonDeserializer<Object>
                 dataKey = Optional.of(context.readValue(in, VolumeKey.class));
             } else if (name.equals(Doubt.FIELD) && shape.hasValues) {
                 doubt = Optional.of(context.readValue(in, Doubt.class));
+            } else if (name.equals(RecoveredHead.FIELD) && shape.hasValues) {
+                recoveredHead = Optional.of(context.readValue(in, Long.class));
             } else if (shape.fields.contains(name)) {
                 regrouped.writeFieldName(name);
                 regrouped.copyCurrentStructure(in);
@@ -112,8 +118,8 @@ public final class OptionsReader extends JsonDeserializer<Object>
         }
         regrouped.writeFieldName(COMPONENT);
         regrouped.writeEmbeddedObject(
-                dataKey.isPresent() || doubt.isPresent()
-                        ? new Keyed(options, dataKey, doubt)
+                dataKey.isPresent() || doubt.isPresent() || recoveredHead.isPresent()
+                        ? new Keyed(options, dataKey, doubt, recoveredHead)
                         : options);
         regrouped.writeEndObject();
         return shape.nested.deserialize(regrouped.asParserOnFirstToken(), context);
@@ -192,6 +198,7 @@ public final class OptionsReader extends JsonDeserializer<Object>
                             : new Keyed(
                                     new OfChange().deserialize(in, context),
                                     Optional.empty(),
+                                    Optional.empty(),
                                     Optional.empty());
             VolumeOptions.Change found = keyed.options;
             for (VolumeOption<?> option : VolumeOption.ALL) {
@@ -203,7 +210,8 @@ public final class OptionsReader extends JsonDeserializer<Object>
             return VolumeOptions.DEFAULT
                     .with(found)
                     .withDataKey(keyed.dataKey)
-                    .withDoubt(keyed.doubt);
+                    .withDoubt(keyed.doubt)
+                    .withRecoveredHead(keyed.recoveredHead);
         }
     }
 }

@@ -12,12 +12,12 @@ import java.util.function.Function;
 /**
  * The value of each {@link VolumeOption}. Requests, views, commands and backups carry it whole. In
  * JSON each option is a field of the enclosing record. So are the {@link VolumeKey} of an encrypted
- * volume, and a {@link Doubt}. Immutable.
+ * volume, a {@link Doubt} and a {@link RecoveredHead}. Immutable.
  */
 @JsonDeserialize(using = OptionsReader.OfValues.class)
 public final class VolumeOptions {
     public static final VolumeOptions DEFAULT =
-            new VolumeOptions(Change.NONE, Optional.empty(), Optional.empty());
+            new VolumeOptions(Change.NONE, Optional.empty(), Optional.empty(), Optional.empty());
 
     // Holds no default value.
     private final Change set;
@@ -26,10 +26,17 @@ public final class VolumeOptions {
 
     private final Optional<Doubt> doubt;
 
-    private VolumeOptions(Change set, Optional<VolumeKey> dataKey, Optional<Doubt> doubt) {
+    private final Optional<Long> recoveredHead;
+
+    private VolumeOptions(
+            Change set,
+            Optional<VolumeKey> dataKey,
+            Optional<Doubt> doubt,
+            Optional<Long> recoveredHead) {
         this.set = set;
         this.dataKey = dataKey;
         this.doubt = doubt;
+        this.recoveredHead = recoveredHead;
     }
 
     Optional<VolumeKey> dataKey() {
@@ -37,7 +44,7 @@ public final class VolumeOptions {
     }
 
     VolumeOptions withDataKey(Optional<VolumeKey> key) {
-        return key.equals(dataKey) ? this : new VolumeOptions(set, key, doubt);
+        return key.equals(dataKey) ? this : new VolumeOptions(set, key, doubt, recoveredHead);
     }
 
     Optional<Doubt> doubt() {
@@ -45,7 +52,15 @@ public final class VolumeOptions {
     }
 
     VolumeOptions withDoubt(Optional<Doubt> next) {
-        return next.equals(doubt) ? this : new VolumeOptions(set, dataKey, next);
+        return next.equals(doubt) ? this : new VolumeOptions(set, dataKey, next, recoveredHead);
+    }
+
+    Optional<Long> recoveredHead() {
+        return recoveredHead;
+    }
+
+    VolumeOptions withRecoveredHead(Optional<Long> next) {
+        return next.equals(recoveredHead) ? this : new VolumeOptions(set, dataKey, doubt, next);
     }
 
     public <T> T get(VolumeOption<T> option) {
@@ -61,13 +76,13 @@ public final class VolumeOptions {
         next.putAll(change.values);
         VolumeOption.ALL.forEach(option -> next.remove(option.name(), option.byDefault()));
         return next.isEmpty()
-                ? DEFAULT.withDataKey(dataKey).withDoubt(doubt)
-                : new VolumeOptions(new Change(next), dataKey, doubt);
+                ? DEFAULT.withDataKey(dataKey).withDoubt(doubt).withRecoveredHead(recoveredHead)
+                : new VolumeOptions(new Change(next), dataKey, doubt, recoveredHead);
     }
 
     /** The level that a cluster needs to store these. */
     public int level() {
-        if (doubt.isPresent()) {
+        if (doubt.isPresent() || recoveredHead.isPresent()) {
             return Math.max(ClusterLevel.SAFE_DEFAULTS, set.level());
         }
         return dataKey.isPresent() ? Math.max(ClusterLevel.DATA_KEYS, set.level()) : set.level();
@@ -83,6 +98,7 @@ public final class VolumeOptions {
         Map<String, Object> fields = set.written(this::get);
         dataKey.ifPresent(key -> fields.put(VolumeKey.FIELD, key));
         doubt.ifPresent(mark -> fields.put(Doubt.FIELD, mark));
+        recoveredHead.ifPresent(head -> fields.put(RecoveredHead.FIELD, head));
         return fields;
     }
 
@@ -91,12 +107,13 @@ public final class VolumeOptions {
         return other instanceof VolumeOptions options
                 && set.equals(options.set)
                 && dataKey.equals(options.dataKey)
-                && doubt.equals(options.doubt);
+                && doubt.equals(options.doubt)
+                && recoveredHead.equals(options.recoveredHead);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(set, dataKey, doubt);
+        return Objects.hash(set, dataKey, doubt, recoveredHead);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Doubt;
 import io.mirach.model.Export;
+import io.mirach.model.RecoveredHead;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -56,6 +57,11 @@ public final class DoubtChanges {
         List<Volume> marked =
                 volumes.filter(volume -> volume.state() != Volume.State.DELETING)
                         .map(volume -> Doubt.marked(volume, cause, image.version() + 1))
+                        .map(
+                                volume ->
+                                        cause == Doubt.Cause.ONE_REPLICA
+                                                ? volume
+                                                : RecoveredHead.noted(volume))
                         .toList();
         return marked.isEmpty()
                 ? MetaTransition.unchanged(state)

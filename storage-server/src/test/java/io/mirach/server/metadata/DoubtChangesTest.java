@@ -10,11 +10,17 @@ import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
+import io.mirach.model.RecoveredHead;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.SavedVolume;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
@@ -31,6 +37,7 @@ import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.reconcile.VolumeOrders;
 import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -118,6 +125,21 @@ class DoubtChangesTest {
 
         assertThat(access(db).admitted()).as("the groups are told again").isFalse();
         assertThat(writers(db)).hasSize(1);
+    }
+
+    @Test
+    void snapshotsFromBeforeARecoveryStayNoBaseForChanges() throws IOException {
+        long next = site.volume(db).head().value();
+        assertThat(RecoveredHead.isAfter(site.volume(db), next - 1)).isFalse();
+        recover();
+        accept(db);
+
+        Volume stored =
+                Json.mapper()
+                        .readValue(Json.mapper().writeValueAsBytes(site.volume(db)), Volume.class);
+        assertThat(RecoveredHead.isAfter(stored, next - 1)).isTrue();
+        assertThat(RecoveredHead.isAfter(stored, next)).isFalse();
+        assertThat(SavedVolume.of(stored, Pool.DEFAULT).options()).isEqualTo(VolumeOptions.DEFAULT);
     }
 
     @Test

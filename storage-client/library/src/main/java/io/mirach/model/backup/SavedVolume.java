@@ -7,6 +7,7 @@ import io.mirach.model.Doubt;
 import io.mirach.model.IoLimits;
 import io.mirach.model.OptionsReader;
 import io.mirach.model.Pool;
+import io.mirach.model.RecoveredHead;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
@@ -34,7 +35,7 @@ public record SavedVolume(
     public SavedVolume {
         // Backups hold plaintext under a key of their own.
         options = VolumeKey.replace(options, Optional.empty());
-        options = Doubt.replace(options, Optional.empty());
+        options = RecoveredHead.without(Doubt.replace(options, Optional.empty()));
         encrypted = encrypted.filter(is -> is);
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);

@@ -23,6 +23,7 @@ import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proofs;
+import io.mirach.model.RecoveredHead;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
@@ -328,7 +329,7 @@ public final class ClusterReports {
                 stored == null ? OptionalLong.empty() : OptionalLong.of(stored),
                 volume.state(),
                 volume.createdAtMs(),
-                volume.options(),
+                RecoveredHead.without(volume.options()),
                 volume.slots().stream().distinct().sorted().map(PlacementGroupId::value).toList(),
                 attachments(image.accessTo(volume.id())).toList(),
                 image.accessTo(volume.id()).exports().stream().map(this::export).toList(),

@@ -13,6 +13,7 @@ import io.mirach.model.BlockRange;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Protection;
+import io.mirach.model.RecoveredHead;
 import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
@@ -122,9 +123,11 @@ public final class SnapshotAdmin {
         long firstBlock = offsetBytes / Block.BYTES;
         BlockRange range = new BlockRange(firstBlock, sizeBytes / Block.BYTES - firstBlock);
         BlockStatusReply found =
-                MetaLeader.join(
-                        blockQueries.changes(volume, base, version, range, MAX_RANGES),
-                        CHANGES_TIMEOUT_MS);
+                RecoveredHead.isAfter(volume, base.id())
+                        ? new BlockStatusReply(range.endBlock(), List.of(range))
+                        : MetaLeader.join(
+                                blockQueries.changes(volume, base, version, range, MAX_RANGES),
+                                CHANGES_TIMEOUT_MS);
         List<ChangesView.Range> ranges =
                 found.allocated().stream()
                         .map(
