@@ -66,8 +66,8 @@ record GuardedReplicas(
     }
 
     @Override
-    public void sent(UUID groupId, boolean committedLongAgo) {
-        recollections.sent(groupId, committedLongAgo);
+    public void lags(UUID groupId, long committed) {
+        recollections.lags(groupId, committed);
     }
 
     @Override

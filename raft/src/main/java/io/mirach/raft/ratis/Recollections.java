@@ -43,7 +43,8 @@ final class Recollections {
     private final LongSupplier nanoTime;
     private final DiskCounters counters;
     private final Map<UUID, Recollection> replicas = new ConcurrentHashMap<>();
-    private final Set<UUID> lagging = ConcurrentHashMap.newKeySet();
+    // By group, the commit that a replica which fell far behind has to reach.
+    private final Map<UUID, Long> lagging = new ConcurrentHashMap<>();
     private final Set<UUID> asking = ConcurrentHashMap.newKeySet();
     private volatile Set<UUID> doubted = ConcurrentHashMap.newKeySet();
     private volatile BooleanSupplier mayCount = () -> false;
@@ -94,13 +95,8 @@ final class Recollections {
         return of(id).admits(candidatesLast);
     }
 
-    /** A leader has sent entries. */
-    void sent(UUID id, boolean committedLongAgo) {
-        if (committedLongAgo) {
-            lagging.add(id);
-        } else {
-            lagging.remove(id);
-        }
+    void lags(UUID id, long committed) {
+        lagging.put(id, committed);
     }
 
     Standing standing(UUID id, UUID asker) throws IOException {
@@ -132,12 +128,14 @@ final class Recollections {
         if (group.leaderHint().isEmpty()) {
             return Contact.NONE;
         }
-        return lagging.contains(group.groupId()) ? Contact.LAGS : Contact.KEEPS_UP;
+        return group.lastEntry().index() < lagging.getOrDefault(group.groupId(), -1L)
+                ? Contact.LAGS
+                : Contact.KEEPS_UP;
     }
 
     private void tend() {
         replicas.keySet().removeIf(id -> groups.find(id).isEmpty());
-        lagging.removeIf(id -> groups.find(id).isEmpty());
+        lagging.keySet().removeIf(id -> groups.find(id).isEmpty());
         boolean counts = ++tends % TENDS_PER_COUNT == 0 && mayCount.getAsBoolean();
         Set<UUID> asked = new HashSet<>();
         for (RatisGroup<?> group : groups.all()) {

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -78,8 +79,8 @@ public final class VoteGuard {
             return Standing.OF_OLDER_RELEASE;
         }
 
-        /** The group's leader has sent entries. */
-        default void sent(UUID groupId, boolean committedLongAgo) {}
+        /** The replica here is far behind that entry, which its group has committed. */
+        default void lags(UUID groupId, long committed) {}
 
         /** Whether the replica, which misses a leader, still leaves the election to others. */
         default boolean holdsBack(UUID groupId) {
@@ -196,8 +197,11 @@ public final class VoteGuard {
     }
 
     void sent(AppendEntriesRequestProto request) {
-        if (request.getEntriesCount() > 0) {
-            replicas.sent(group(request.getServerRequest()), ToldCommits.isFarBehind(request));
+        if (ToldCommits.isFarBehind(request)) {
+            request.getCommitInfosList().stream()
+                    .mapToLong(CommitInfoProto::getCommitIndex)
+                    .max()
+                    .ifPresent(index -> replicas.lags(group(request.getServerRequest()), index));
         }
     }
 

@@ -17,6 +17,8 @@ import java.util.StringJoiner;
 /** A node catches up by a copy in place, and is killed at each step. Its log tells the steps. */
 final class KillCatchUp implements Fault {
     private static final Duration STEP_LIMIT = Duration.ofSeconds(40);
+    // Two replicas that have both started wait that long for the third.
+    private static final Duration ELECTION_WAIT = Duration.ofMinutes(1);
     private static final String MARKED = "bringing up ";
     private static final String ROUND_FLUSHED = " has received ";
     private static final String LAST_ROUND = ", the last";
@@ -76,6 +78,7 @@ final class KillCatchUp implements Fault {
         Optional<ClusterNode> away = Optional.empty();
         if (scene.random().nextBoolean()) {
             away = Optional.of(killSources(scene, life.victim));
+            life.limit = STEP_LIMIT.plus(ELECTION_WAIT);
             kills.add("with its sources");
         }
         try {
@@ -117,6 +120,7 @@ final class KillCatchUp implements Fault {
     private static final class Life {
         final Scene scene;
         final StoppedNode victim;
+        Duration limit = STEP_LIMIT;
         private long offset;
         private boolean over;
 
@@ -136,7 +140,7 @@ final class KillCatchUp implements Fault {
         }
 
         boolean reaches(String step) throws InterruptedException {
-            long deadline = scene.clock().nanoTime() + STEP_LIMIT.toNanos();
+            long deadline = scene.clock().nanoTime() + limit.toNanos();
             while (!over) {
                 if (hasSaid(step)) {
                     return true;
