@@ -22,6 +22,7 @@ import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.key.TransitKeys;
 import io.mirach.cli.CommandProvider;
 import io.mirach.cli.ExitCode;
+import io.mirach.cli.Secrets;
 import java.util.stream.Stream;
 
 /** Which package may know which: the arrows of ARCHITECTURE.md. */
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
 class ArchitectureTest {
     /** What a package that contributes commands to the CLI may know of it. */
     private static final DescribedPredicate<JavaClass> COMMAND_CONTRACT =
-            type(CommandProvider.class).or(type(ExitCode.class));
+            type(CommandProvider.class).or(type(ExitCode.class)).or(type(Secrets.class));
 
     private static final String STORE = "io.mirach.server.store";
     private static final String CHAOS = "io.mirach.ops.chaos";
