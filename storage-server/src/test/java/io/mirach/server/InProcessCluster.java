@@ -188,7 +188,9 @@ public final class InProcessCluster implements AutoCloseable {
     }
 
     public void stop(int index) {
-        servers[index].close();
+        if (servers[index] != null) {
+            servers[index].close();
+        }
         servers[index] = null;
         admin = null;
     }

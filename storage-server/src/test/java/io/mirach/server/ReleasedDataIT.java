@@ -93,6 +93,9 @@ class ReleasedDataIT {
             mirach("volume", "import", path("second.mbk"), "copy");
             mirach("volume", "export", "copy", path("read.raw"));
             assertRead("db@second");
+            if (level == 3) {
+                assertTheRaiseSealsTheCa();
+            }
             assertThat(cluster.failures).isEmpty();
         }
         if (level >= 4) {
@@ -169,6 +172,15 @@ class ReleasedDataIT {
         assertThat(mirach("audit", "show", "--volume", "db")).contains("alice", "/protection");
         mirach("audit", "verify");
         return root;
+    }
+
+    private void assertTheRaiseSealsTheCa() {
+        String exposed = "the CA's key was on the data disks";
+        endpoints = "unix:" + folder.resolve("state-1/admin.sock");
+        mirach("cluster", "upgrade");
+        eventually(() -> assertThat(mirach("status")).contains(exposed));
+        mirach("ca", "rotate");
+        assertThat(mirach("status")).doesNotContain(exposed);
     }
 
     /** Groups serve before the map takes new addresses: the former ones must fall silent first. */

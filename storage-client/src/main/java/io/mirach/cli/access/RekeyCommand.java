@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
         name = "rekey",
         description = {
             "Give the nodes new keys, after most of them have lost theirs.",
-            "Start all nodes with their intact data disks, and run this command as root on one of them. It prints a join command for each other node. When all have joined, the cluster serves again, with its volumes, users and CA. Until then, it is safe to run it again.",
+            "Start all nodes with their intact data disks, and run this command as root on one of them. It prints a join command for each other node. When all have joined, the cluster serves again, with its volumes and users. Until then, it is safe to run it again.",
             "On a new system with the packages, use 'mirach setup --rekey'. See docs/recovery.md."
         },
         footer = {
@@ -57,7 +57,7 @@ public final class RekeyCommand extends ChangeCommand {
     boolean gateways;
 
     public static String warning(List<String> without) {
-        return "All nodes get new keys. Every old node that does not join must be powered off, or it could still serve gateways."
+        return "All nodes get new keys. Every old node that does not join must be powered off, or it could still serve gateways. If no metadata member has kept its state directory, the cluster gets a new CA, and the secrets of alerts, single sign-on and NVMe mappings must be set again."
                 + (without.isEmpty()
                         ? ""
                         : " Without "

@@ -41,6 +41,7 @@ import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.SealCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.server.transport.WaitingReply;
@@ -167,6 +168,7 @@ public final class ClusterService {
     private static boolean takesKey(MetaCommand command) {
         return command.level() == ClusterLevel.TRUST
                 || command instanceof TrustCommand
+                || command instanceof SealCommand
                 || command instanceof AuditCommand
                 || command instanceof KeyCommand
                 || command instanceof CheckedOrder;

@@ -22,6 +22,7 @@ import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.TrustCommand;
+import io.mirach.tls.Keyring;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
@@ -35,6 +36,7 @@ import java.util.function.UnaryOperator;
 public final class MetaGroup {
     private final Supplier<Optional<ReplicatedLog<MetaReply>>> localLog;
     private final ClusterRouting routing;
+    private final Secrets secrets;
     private volatile MetaState state = MetaState.EMPTY;
     private volatile long begunTerm = -1;
     // Guarded by this.
@@ -44,9 +46,22 @@ public final class MetaGroup {
      * @param localLog this node's replica of the meta group, once it has one
      */
     public MetaGroup(
-            Supplier<Optional<ReplicatedLog<MetaReply>>> localLog, ClusterRouting routing) {
+            Supplier<Optional<ReplicatedLog<MetaReply>>> localLog,
+            ClusterRouting routing,
+            Keyring keyring) {
         this.localLog = localLog;
         this.routing = routing;
+        this.secrets = new Secrets(keyring, this::state);
+    }
+
+    /** Of a node without a state-dir. */
+    public MetaGroup(
+            Supplier<Optional<ReplicatedLog<MetaReply>>> localLog, ClusterRouting routing) {
+        this(localLog, routing, Keyring.NONE);
+    }
+
+    public Secrets secrets() {
+        return secrets;
     }
 
     /** A replica here has applied that entry. Of two, the one that is further counts. */

@@ -16,6 +16,7 @@ import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.metadata.HostCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.StoredHostSecrets;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.server.transport.WaitingReply;
 import io.mirach.tls.Authenticator;
@@ -80,10 +81,12 @@ record Takeovers(
             Caller caller, GetHostSecrets request, Authenticator.Refusals refusals) {
         new AttachRights(caller, Opcode.GET_HOST_SECRETS, refusals)
                 .requireHolder(request.gateway());
-        return meta.ready().thenApply(ready -> secretsIn(meta.state(), request));
+        return meta.ready()
+                .thenApply(
+                        ready -> secretsIn(meta.state(), request).openedBy(meta.secrets()::open));
     }
 
-    private static HostSecrets secretsIn(MetaState state, GetHostSecrets request) {
+    private static StoredHostSecrets secretsIn(MetaState state, GetHostSecrets request) {
         return state.image()
                 .orElseThrow()
                 .accessTo(request.volume())

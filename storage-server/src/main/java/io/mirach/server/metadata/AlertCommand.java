@@ -26,23 +26,25 @@ public sealed interface AlertCommand extends MetaCommand {
     record Add(AlertTarget target, boolean replace) implements AlertCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            AlertState old = state.alerts().get(target.name());
-            if (old == null) {
-                return state.alerts().size() < MAX_TARGETS
-                        ? put(state, AlertState.of(target, state.events().newest()))
-                        : MetaTransition.refuse(
-                                state,
-                                ErrorCode.CONFLICT,
-                                "a cluster has at most " + MAX_TARGETS + " alert targets",
-                                "remove one; see 'mirach alert ls'");
-            }
-            return replace || old.target().equals(target)
-                    ? put(state, old.replacedBy(target))
-                    : MetaTransition.refuse(
-                            state,
-                            ErrorCode.CONFLICT,
-                            "alert target " + target.name() + " exists, with other settings",
-                            "add --replace, or choose another --name");
+            return add(state, target, Optional.empty(), replace);
+        }
+
+        @Override
+        public String described() {
+            return target.toString();
+        }
+    }
+
+    /** The same with a target as in {@link AlertState#sealed}. */
+    record AddSealed(AlertTarget target, String sealed, boolean replace) implements AlertCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.SAFE_DEFAULTS;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return add(state, target, Optional.of(sealed), replace);
         }
 
         @Override
@@ -91,6 +93,27 @@ public sealed interface AlertCommand extends MetaCommand {
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return edit(state, name, alert -> alert.attempted(id, next, failure));
         }
+    }
+
+    private static MetaTransition add(
+            MetaState state, AlertTarget target, Optional<String> sealed, boolean replace) {
+        AlertState old = state.alerts().get(target.name());
+        if (old == null) {
+            return state.alerts().size() < MAX_TARGETS
+                    ? put(state, AlertState.of(target, sealed, state.events().newest()))
+                    : MetaTransition.refuse(
+                            state,
+                            ErrorCode.CONFLICT,
+                            "a cluster has at most " + MAX_TARGETS + " alert targets",
+                            "remove one; see 'mirach alert ls'");
+        }
+        return replace || (old.target().equals(target) && old.sealed().equals(sealed))
+                ? put(state, old.replacedBy(target, sealed))
+                : MetaTransition.refuse(
+                        state,
+                        ErrorCode.CONFLICT,
+                        "alert target " + target.name() + " exists, with other settings",
+                        "add --replace, or choose another --name");
     }
 
     private static MetaTransition edit(

@@ -4,7 +4,6 @@ import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
 import io.mirach.model.HostOrder;
-import io.mirach.model.HostSecrets;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
@@ -84,7 +83,7 @@ final class Confinement {
                         .orElse(List.of());
         if (order.secretsVersion().isPresent()
                 && !had.containsAll(order.gateways())
-                && CommandParts.of(change, HostSecrets.class).isEmpty()) {
+                && CommandParts.of(change, StoredHostSecrets.class).isEmpty()) {
             throw new MirachException(
                             ErrorCode.FORBIDDEN, "adding a gateway needs the host's secrets")
                     .withRemedy("include them in the request, or run 'mirach map' on the host");

@@ -6,7 +6,6 @@ import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
-import io.mirach.model.HostSecrets;
 import io.mirach.model.Migration;
 import io.mirach.model.NvmeAddress;
 import io.mirach.model.ShellWord;
@@ -35,7 +34,7 @@ final class HostChanges {
             MetaState state,
             ClusterImage image,
             HostCommand.Order command,
-            Optional<HostSecrets> secrets,
+            Optional<StoredHostSecrets> secrets,
             boolean migrates) {
         Volume volume = image.volumes().get(command.volume());
         if (volume == null || !volume.exists()) {
@@ -105,7 +104,7 @@ final class HostChanges {
                     "mirach attachment ls");
         }
         // A request weakens nothing by leaving a secret out, even if it replaces the order.
-        Optional<HostSecrets> had =
+        Optional<StoredHostSecrets> had =
                 before.orderOf(command.host()).map(old -> state.hostSecrets().get(old.subsystem()));
         return had.filter(old -> secrets.map(old::includes).orElse(true))
                 .or(() -> secrets)
@@ -118,7 +117,7 @@ final class HostChanges {
             ClusterImage image,
             VolumeAccess access,
             String host,
-            HostSecrets secrets) {
+            StoredHostSecrets secrets) {
         HostOrder order = access.orderOf(host).orElseThrow();
         if (secrets.equals(state.hostSecrets().get(order.subsystem()))) {
             return changed(state, image, access);

@@ -5,7 +5,6 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.HostOrder;
-import io.mirach.model.HostSecrets;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.cluster.Reserve;
 import java.util.List;
@@ -48,10 +47,10 @@ public sealed interface HostCommand extends MetaCommand {
     }
 
     /** An order whose host must authenticate. The secrets replace any that it had. */
-    record OrderWithSecrets(Order order, HostSecrets secrets) implements HostCommand {
+    record OrderWithSecrets(Order order, StoredHostSecrets secrets) implements HostCommand {
         @Override
         public int level() {
-            return ClusterLevel.HOST_SECRETS;
+            return secrets.areSealed() ? ClusterLevel.SAFE_DEFAULTS : ClusterLevel.HOST_SECRETS;
         }
 
         @Override
@@ -69,7 +68,7 @@ public sealed interface HostCommand extends MetaCommand {
     }
 
     /** An exclusive order that may stand beside one other host's, as a migration from that host. */
-    record Migrate(Order order, Optional<HostSecrets> secrets) implements HostCommand {
+    record Migrate(Order order, Optional<StoredHostSecrets> secrets) implements HostCommand {
         @Override
         public int level() {
             return ClusterLevel.SAFE_DEFAULTS;

@@ -164,6 +164,9 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = TrustCommand.SsoLogin.class, name = "sso-login"),
     @JsonSubTypes.Type(value = TrustCommand.Revoke.class, name = "revoke-access"),
     @JsonSubTypes.Type(value = TrustCommand.Confirm.class, name = "confirm-access"),
+    @JsonSubTypes.Type(value = SealCommand.ShareKey.class, name = "share-sealing-key"),
+    @JsonSubTypes.Type(value = SealCommand.SealSecrets.class, name = "seal-secrets"),
+    @JsonSubTypes.Type(value = AlertCommand.AddSealed.class, name = "add-sealed-alert"),
     @JsonSubTypes.Type(value = TrustCommand.Rotate.class, name = "rotate-ca"),
     @JsonSubTypes.Type(value = TrustCommand.Certified.class, name = "certified"),
     @JsonSubTypes.Type(value = AuditCommand.Ordered.class, name = "ordered"),
@@ -196,6 +199,7 @@ public sealed interface MetaCommand
                 CheckedOrder,
                 RecordEvents,
                 AlertCommand,
+                SealCommand,
                 MoveCommand,
                 CreateOnce {
     /**

@@ -10,7 +10,6 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import io.mirach.model.GroupTable;
-import io.mirach.model.HostSecrets;
 import io.mirach.model.Layout;
 import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroup;
@@ -309,7 +308,7 @@ final class MetaRecords {
         private final Map<String, String> findings = new HashMap<>();
         private final Map<Long, ClusterEvent> events = new HashMap<>();
         private final Map<String, EventLog.State> eventStates = new HashMap<>();
-        private final Map<UUID, HostSecrets> hostSecrets = new HashMap<>();
+        private final Map<UUID, StoredHostSecrets> hostSecrets = new HashMap<>();
         private final Map<String, AlertState> alerts = new HashMap<>();
         private final SecurityRecords security = new SecurityRecords();
         private Backups backups = Backups.NONE;
@@ -343,7 +342,8 @@ final class MetaRecords {
                                 key.substring(EVENT_STATE.length() + 1),
                                 read(value, EventLog.State.class));
                 case HOST_SECRETS ->
-                        hostSecrets.put(UUID.fromString(parts[1]), read(value, HostSecrets.class));
+                        hostSecrets.put(
+                                UUID.fromString(parts[1]), read(value, StoredHostSecrets.class));
                 case ALERT -> alerts.put(parts[1], read(value, AlertState.class));
                 case MASTER_KEY -> masterKeys = masterKeys.with(read(value, MasterKey.class));
                 case "node" -> {

@@ -2,7 +2,6 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
-import io.mirach.model.HostSecrets;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Role;
 import io.mirach.server.metadata.alert.AlertState;
@@ -45,7 +44,7 @@ public record MetaState(
         Optional<MetaRecovery> recovery,
         Backups backups,
         EventLog events,
-        PMap<UUID, HostSecrets> hostSecrets,
+        PMap<UUID, StoredHostSecrets> hostSecrets,
         PMap<String, AlertState> alerts,
         SlotMoves moves,
         MasterKeys masterKeys) {
@@ -182,7 +181,7 @@ public record MetaState(
                 masterKeys);
     }
 
-    MetaState withHostSecrets(PMap<UUID, HostSecrets> next) {
+    MetaState withHostSecrets(PMap<UUID, StoredHostSecrets> next) {
         return new MetaState(
                 image,
                 counters,
@@ -199,7 +198,7 @@ public record MetaState(
                 masterKeys);
     }
 
-    MetaState withAlerts(PMap<String, AlertState> next) {
+    public MetaState withAlerts(PMap<String, AlertState> next) {
         return new MetaState(
                 image,
                 counters,

@@ -9,6 +9,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.trust.Authority;
 import io.mirach.server.metadata.trust.Invitation;
+import io.mirach.server.metadata.trust.SealingKey;
 import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.metadata.trust.Sso;
 import io.mirach.tls.RecoveryKey;
@@ -54,6 +55,9 @@ public sealed interface TrustCommand extends MetaCommand {
     record Secure(Security first) implements TrustCommand {
         @Override
         public int level() {
+            if (first.sealing().isPresent()) {
+                return ClusterLevel.SAFE_DEFAULTS;
+            }
             return first.recoveryKey().isPresent()
                     ? ClusterLevel.ENCRYPTED_DISKS
                     : ClusterLevel.TRUST;
@@ -61,7 +65,12 @@ public sealed interface TrustCommand extends MetaCommand {
 
         @Override
         public Security change(Security before) {
-            if (!before.authority().equals(first.authority())) {
+            // A repetition is sealed by another key.
+            boolean same =
+                    first.sealing().isPresent()
+                            ? before.authority().id().equals(first.authority().id())
+                            : before.authority().equals(first.authority());
+            if (!same) {
                 throw new MirachException(ErrorCode.CONFLICT, "the cluster is secured already");
             }
             return before;
@@ -248,7 +257,9 @@ public sealed interface TrustCommand extends MetaCommand {
     record SetSso(Sso sso) implements TrustCommand {
         @Override
         public int level() {
-            return ClusterLevel.SSO;
+            return sso.clientSecret().filter(SealingKey::isSealed).isPresent()
+                    ? ClusterLevel.SAFE_DEFAULTS
+                    : ClusterLevel.SSO;
         }
 
         @Override
@@ -322,6 +333,9 @@ public sealed interface TrustCommand extends MetaCommand {
     record Rotate(Authority authority) implements TrustCommand {
         @Override
         public int level() {
+            if (SealingKey.isSealed(authority.privateKey())) {
+                return ClusterLevel.SAFE_DEFAULTS;
+            }
             return authority.lineage().isPresent()
                     ? ClusterLevel.CHECKS_AT_APPLY
                     : ClusterLevel.TRUST;

@@ -37,7 +37,7 @@ record AlertingMember(
 
     @Override
     public MetaState state() {
-        return meta.state();
+        return meta.secrets().withOpenAlerts();
     }
 
     @Override

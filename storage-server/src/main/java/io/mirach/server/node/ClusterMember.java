@@ -124,7 +124,8 @@ public final class ClusterMember implements AutoCloseable {
                                 replicas.groups()
                                         .filter(any -> watch.isCurrent())
                                         .flatMap(HostedGroups::metaLog),
-                        links.routing());
+                        links.routing(),
+                        security.credentials().keyring());
         this.metaServices = new MetaServices(config, self, links, meta, threads);
         this.securityServices = new SecurityServices(config, identity, links, meta, threads, loops);
         opened.push(securityServices::close);
@@ -335,7 +336,10 @@ public final class ClusterMember implements AutoCloseable {
     /** Of a cluster that is formed. The raise may be missing, if forming was interrupted. */
     void secure(TrustCommand.Secure first) {
         raise(topology().nodes().values());
-        log(first);
+        log(
+                identity.level() >= ClusterLevel.SAFE_DEFAULTS
+                        ? new TrustCommand.Secure(securityServices.sealed(first.first()))
+                        : first);
     }
 
     private void raise(Collection<StorageNode> nodes) {

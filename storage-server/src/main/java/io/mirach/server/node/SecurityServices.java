@@ -8,6 +8,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.audit.AuditLog;
+import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.dir.KeptTime;
 import io.mirach.server.node.dir.NodeIdentity;
@@ -15,6 +16,7 @@ import io.mirach.server.node.forming.NodeSecurity;
 import io.mirach.server.security.AuditFeed;
 import io.mirach.server.security.LogoutExchange;
 import io.mirach.server.security.NewKeys;
+import io.mirach.server.security.SecretKeeper;
 import io.mirach.server.security.TrustService;
 import io.mirach.server.security.VolumeGuard;
 import io.mirach.server.time.ClockExchange;
@@ -44,6 +46,7 @@ final class SecurityServices implements AutoCloseable {
     private final VolumeGuard guard;
     private final TrustFollower follower;
     private final NewKeys newKeys;
+    private final SecretKeeper secrets;
     private final LogoutExchange logouts;
     private final Optional<AuditFeed> feed;
 
@@ -87,6 +90,13 @@ final class SecurityServices implements AutoCloseable {
                         links.connections(),
                         () -> tellers(links.addresses().image(), config.name()),
                         threads.keys);
+        this.secrets =
+                new SecretKeeper(
+                        config.name(),
+                        meta,
+                        links.connections(),
+                        links.addresses()::image,
+                        own.clock());
         this.feed =
                 config.security()
                         .auditSyslog()
@@ -111,6 +121,11 @@ final class SecurityServices implements AutoCloseable {
         return handlers;
     }
 
+    /** See {@link SecretKeeper#sealed(Security)}. */
+    Security sealed(Security first) {
+        return secrets.sealed(first);
+    }
+
     RequestHandler guarded(Opcode opcode, RequestHandler handler) {
         return guard.guarded(opcode, handler);
     }
@@ -127,6 +142,7 @@ final class SecurityServices implements AutoCloseable {
 
     private void tick() {
         newKeys.tick();
+        secrets.tick();
         logouts.tick();
         own.refusals()
                 .sendDue(

@@ -55,9 +55,16 @@ public final class TrustService {
      * @param key its digest; empty without a state-dir
      * @param anonymous see {@link Authenticator#anonymousCallers}
      * @param audit the newest record of its replica of the meta group
+     * @param publicKey in PEM
+     * @param opensSecrets whether it has the sealing key
      */
     public record Inspection(
-            String key, long trustVersion, List<String> anonymous, AuditHead audit) {}
+            String key,
+            long trustVersion,
+            List<String> anonymous,
+            AuditHead audit,
+            Optional<String> publicKey,
+            Optional<Boolean> opensSecrets) {}
 
     private final Authenticator authenticator;
     private final MetaGroup meta;
@@ -123,6 +130,7 @@ public final class TrustService {
                             Security security =
                                     meta.state()
                                             .security()
+                                            .map(meta.secrets()::withOpenCa)
                                             .orElseThrow(
                                                     () ->
                                                             new MirachException(
@@ -211,7 +219,7 @@ public final class TrustService {
     private CompletableFuture<Inspection> inspect(Query query) {
         Keyring keyring = authenticator.keyring();
         return keyring.reaches(query.trustVersion(), INSPECTION_TIMEOUT.dividedBy(2))
-                .thenApply(
+                .thenApplyAsync(
                         reached ->
                                 new Inspection(
                                         keyring.key()
@@ -219,7 +227,13 @@ public final class TrustService {
                                                 .orElse(""),
                                         keyring.trustVersion(),
                                         authenticator.anonymousCallers(),
-                                        meta.state().audit().head()));
+                                        meta.state().audit().head(),
+                                        keyring.key().map(key -> Pem.of(key.getPublic())),
+                                        Optional.of(
+                                                keyring.key().isPresent()
+                                                        && SecretKeeper.keyOf(keyring, meta)
+                                                                .isPresent())),
+                        signer);
     }
 
     /** Asks a node; empty if it does not answer. */

@@ -41,6 +41,7 @@ import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.StoredHostSecrets;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.probation.Rank;
@@ -188,7 +189,8 @@ class NativeRightsTest {
         log.log(
                         new HostCommand.OrderWithSecrets(
                                 (HostCommand.Order) plain,
-                                new HostSecrets(ChapSecret.random(), Optional.empty())))
+                                StoredHostSecrets.of(
+                                        new HostSecrets(ChapSecret.random(), Optional.empty()))))
                 .orThrow();
         HostOrder order = map.image().accessTo(VM).hosts().get(0);
         Function<String, GetHostSecrets> as =

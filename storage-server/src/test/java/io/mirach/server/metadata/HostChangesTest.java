@@ -232,7 +232,7 @@ class HostChangesTest {
 
     private static MetaCommand orderWith(HostSecrets secrets) {
         return new HostCommand.OrderWithSecrets(
-                (HostCommand.Order) order(ONE, READ_WRITE, "a"), secrets);
+                (HostCommand.Order) order(ONE, READ_WRITE, "a"), StoredHostSecrets.of(secrets));
     }
 
     @Test
@@ -248,7 +248,8 @@ class HostChangesTest {
 
         succeed(orderWith(secrets), order(ONE, READ_WRITE, "a"));
         assertThat(access()).isEqualTo(secured);
-        assertThat(cluster.state.hostSecrets().values()).containsExactly(secrets);
+        assertThat(cluster.state.hostSecrets().values())
+                .containsExactly(StoredHostSecrets.of(secrets));
         assertThat(
                         List.of(
                                 Json.mapper().valueToTree(cluster.image()).toString(),
@@ -270,7 +271,8 @@ class HostChangesTest {
 
         succeed(MetaFixtures.orderHost(VM, ONE, SHARED, true, "a"));
         assertThat(access().orderOf(ONE).orElseThrow().secretsVersion()).isPresent();
-        assertThat(cluster.state.hostSecrets().values()).containsExactly(both);
+        assertThat(cluster.state.hostSecrets().values())
+                .containsExactly(StoredHostSecrets.of(both));
     }
 
     @Test
@@ -283,7 +285,7 @@ class HostChangesTest {
                 .isInstanceOf(MirachException.class)
                 .hasMessageContaining("secret");
         assertThat(asTenant(order(ONE, READ_WRITE, "a"))).isEqualTo(ErrorCode.OK);
-        assertThat(asTenant(new HostCommand.OrderWithSecrets(wider, secrets)))
+        assertThat(asTenant(new HostCommand.OrderWithSecrets(wider, StoredHostSecrets.of(secrets))))
                 .isEqualTo(ErrorCode.OK);
     }
 

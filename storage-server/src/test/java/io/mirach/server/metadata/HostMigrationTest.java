@@ -196,12 +196,14 @@ class HostMigrationTest {
     void aMigrationTakesSecretsAndDoesNotShowThem() {
         HostSecrets secrets = new HostSecrets(ChapSecret.random(), Optional.empty());
         MetaCommand migrate =
-                new HostCommand.Migrate(order(NEW, READ_WRITE, "b"), Optional.of(secrets));
+                new HostCommand.Migrate(
+                        order(NEW, READ_WRITE, "b"), Optional.of(StoredHostSecrets.of(secrets)));
 
         succeed(migrate(OLD, "a"), migrate);
 
         assertThat(access().migration()).isPresent();
-        assertThat(cluster.state.hostSecrets().values()).containsExactly(secrets);
+        assertThat(cluster.state.hostSecrets().values())
+                .containsExactly(StoredHostSecrets.of(secrets));
         assertThat(migrate.described() + migrate).doesNotContain("DHHC");
     }
 }

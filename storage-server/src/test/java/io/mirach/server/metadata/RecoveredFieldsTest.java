@@ -5,7 +5,6 @@ import static io.mirach.server.metadata.FilledRecords.NAME;
 import static io.mirach.server.metadata.FilledRecords.NUMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.model.ChapSecret;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.LayerId;
 import io.mirach.model.Origin;
@@ -83,8 +82,7 @@ class RecoveredFieldsTest {
         given.put("Volume.sealing", Optional.empty());
         given.put("Trashed.untilMs", 2 * NUMBER);
         given.put("HostOrder.host", "nqn.2026-01.org.example:host");
-        given.put("HostSecrets.host", ChapSecret.random());
-        given.put("HostSecrets.controller", Optional.of(ChapSecret.random()));
+
         given.put("AlertState.target", AlertCommandTest.webhook(NAME, ""));
         given.put("Audience.owner", Optional.of("qemu"));
         given.put("Pool.replicas", 5);

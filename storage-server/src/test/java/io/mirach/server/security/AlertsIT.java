@@ -105,6 +105,10 @@ class AlertsIT {
                                                 .contains(MailServer.PASSWORD)
                                                 .doesNotContain(TOKEN));
             }
+            assertThat(cluster.filesOnDisksWith("ops@example.com")).isNotEmpty();
+            for (String secret : List.of(MailServer.PASSWORD, TOKEN, "PRIVATE KEY")) {
+                assertThat(cluster.filesOnDisksWith(secret)).as(secret).isEmpty();
+            }
         }
     }
 

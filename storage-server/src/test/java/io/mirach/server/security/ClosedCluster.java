@@ -32,6 +32,8 @@ import io.mirach.tls.Token;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,6 +42,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.assertj.core.api.Assertions;
 import org.assertj.core.api.ThrowableAssert;
 import org.junit.jupiter.api.function.Executable;
@@ -121,6 +124,24 @@ final class ClosedCluster implements AutoCloseable {
 
     Path stateDir(int node) {
         return folder.resolve(nodes.name(node));
+    }
+
+    /** What a thief of the data disks would find. It stops the nodes. */
+    List<Path> filesOnDisksWith(String text) throws IOException {
+        closeClients();
+        List<Path> found = new ArrayList<>();
+        for (int node = 0; node < nodes.size(); node++) {
+            nodes.stop(node);
+            try (Stream<Path> files = Files.walk(nodes.config(node).dataDirs().get(0))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    if (new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1)
+                            .contains(text)) {
+                        found.add(file);
+                    }
+                }
+            }
+        }
+        return found;
     }
 
     Path socket(int node) {

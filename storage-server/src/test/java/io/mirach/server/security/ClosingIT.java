@@ -26,12 +26,15 @@ import io.mirach.protocol.Opcode;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.NodeCaller;
 import io.mirach.server.NodeDraft;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.SealCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -97,6 +100,7 @@ class ClosingIT {
 
             cluster.atSocket(0).reopen();
             assertThat(script.volumes()).hasSize(1);
+            assertThat(cluster.filesOnDisksWith("PRIVATE KEY")).isEmpty();
         }
     }
 
@@ -127,8 +131,10 @@ class ClosingIT {
                             GrantRequest.of(Role.ADMIN, "mallory")
                                     .grantAt(System.currentTimeMillis()),
                             0);
-            assertThat(codeOf(() -> done(stranger.ask(Opcode.META_CHANGE, backDoor))))
-                    .isEqualTo(ErrorCode.FORBIDDEN);
+            for (MetaCommand change : List.of(backDoor, new SealCommand.ShareKey("", Map.of()))) {
+                assertThat(codeOf(() -> done(stranger.ask(Opcode.META_CHANGE, change))))
+                        .isEqualTo(ErrorCode.FORBIDDEN);
+            }
         }
         await().atMost(SOON)
                 .until(() -> cluster.atSocket(0).all().stream().noneMatch(AccessView::outdated));

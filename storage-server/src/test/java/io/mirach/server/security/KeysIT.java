@@ -35,6 +35,7 @@ import io.mirach.raft.LoopbackPorts;
 import io.mirach.server.NodeDraft;
 import io.mirach.server.StorageServer;
 import io.mirach.server.metadata.trust.Authority;
+import io.mirach.server.metadata.trust.SealingKey;
 import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.JoinCode;
@@ -51,6 +52,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.KeyPair;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -132,11 +134,23 @@ class KeysIT {
                                                 .orElseThrow()
                                                 .secret()))
                 .isFalse();
-        Authority authority =
+        assertThat(disk.indexOf("PRIVATE KEY")).isNegative();
+        Authority sealed =
                 Json.mapper()
                         .readValue(
                                 AUTHORITY.matcher(disk).results().findFirst().orElseThrow().group(),
                                 Authority.class);
+        // Even the CA's key, which takes the node's system disk too, lets nobody in.
+        KeyPair own = Keyring.open(cluster.stateDir(0)).key().orElseThrow();
+        String copy =
+                Pattern.compile(Sha256.ofKey(own.getPublic()) + "\":\"([^\"]+)")
+                        .matcher(disk)
+                        .results()
+                        .findFirst()
+                        .orElseThrow()
+                        .group(1);
+        Authority authority =
+                sealed.withKey(SealingKey.ofCopy(copy, own.getPrivate()).open(sealed.privateKey()));
         for (Grant forged :
                 List.of(
                         Grant.ofNode("node-2"),

@@ -12,12 +12,16 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ClusterRecoverRequest;
 import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.StatusView;
 import io.mirach.admin.access.AccessView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.admin.access.RekeyRequest;
 import io.mirach.admin.access.RekeyView;
+import io.mirach.admin.alert.AddAlertRequest;
+import io.mirach.admin.alert.AlertCalls;
 import io.mirach.model.Attachment;
+import io.mirach.model.alert.AlertTarget;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
@@ -25,10 +29,13 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.NodeDraft;
+import io.mirach.server.alert.WebhookServer;
+import io.mirach.server.cluster.FormerKeys;
 import io.mirach.server.node.dir.MapCache;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.JoinCode;
 import io.mirach.tls.Keyring;
+import io.mirach.tls.Pem;
 import io.mirach.tls.Token;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,14 +52,23 @@ import org.junit.jupiter.api.io.TempDir;
 class RekeyIT {
     @TempDir Path folder;
     private ClosedCluster cluster;
+    private WebhookServer hook;
     private InProcessCluster nodes;
+    private Token token;
     private Credentials operator;
 
     @BeforeEach
     void form() throws Exception {
         cluster = new ClosedCluster(folder, 4, Optional.empty());
         nodes = cluster.nodes;
-        operator = cluster.user(Role.OPERATOR, "olga");
+        hook = new WebhookServer();
+        token =
+                Token.parse(
+                                cluster.access()
+                                        .createToken(GrantRequest.of(Role.OPERATOR, "olga"))
+                                        .token())
+                        .orElseThrow();
+        operator = cluster.withToken(token);
         cluster.admin().createVolume(new CreateVolumeRequest("db", 1 << 20, 64 << 10));
         write(
                 done(cluster.client("host", operator).attach("db", Attachment.Mode.READ_WRITE)),
@@ -64,12 +80,15 @@ class RekeyIT {
     @AfterEach
     void stop() {
         cluster.close();
+        hook.close();
         assertThat(nodes.failures).isEmpty();
     }
 
     @Test
     void allNodesReturnAtNewAddresses() throws Exception {
         Credentials gateway = cluster.gateway("hv");
+        addAlertTarget();
+        String oldCa = cluster.access().authority().pem();
         join(3, cluster.access().invite(GrantRequest.of(Role.NODE, "node-4")).code());
         // The rekey goes by this copy, which is written a moment after each change.
         Path map = nodes.config(0).dataDirs().get(0).resolve(MapCache.TOPOLOGY);
@@ -123,6 +142,16 @@ class RekeyIT {
         nodes.start(1);
         assertThat(join(1, code.text())).isZero();
 
+        followNewCa(oldCa);
+        assertThat(root(0).status().reasons())
+                .filteredOn(reason -> reason.code().equals("SECRETS_LOST"))
+                .flatMap(StatusView.Reason::items)
+                .singleElement()
+                .asString()
+                .contains("alert target chat");
+        addAlertTarget();
+        assertThat(root(0).status().reasons())
+                .noneMatch(reason -> reason.code().equals("SECRETS_LOST"));
         awaitKeysOf(0, 1, 2, 3);
         nodes.awaitHealthy();
         assertDataAndTokenAreKept();
@@ -165,6 +194,9 @@ class RekeyIT {
         assertThat(join(1, rekey("node-3").codes().get("node-2"))).isZero();
         awaitKeysOf(0, 1);
         assertDataAndTokenAreKept();
+        await().atMost(SOON)
+                .until(() -> FormerKeys.of(Keyring.open(cluster.stateDir(1))).isEmpty());
+        String oldCa = cluster.access().authority().pem();
 
         nodes.start(2);
         Credentials old = Credentials.ofMachine(Keyring.open(cluster.stateDir(2)));
@@ -184,9 +216,46 @@ class RekeyIT {
         root(0).recoverCluster(new ClusterRecoverRequest(true));
         nodes.restartForAnotherMap(0);
         await().atMost(SOON).ignoreExceptions().untilAsserted(() -> cluster.atSocket(0).confirm());
+        followNewCa(oldCa);
         awaitKeysOf(0);
         assertThat(root(0).volume("db").name()).isEqualTo("db");
         assertThat(cluster.atSocket(0).all()).extracting(AccessView::name).contains("olga");
+    }
+
+    private void addAlertTarget() {
+        AlertTarget target =
+                new AlertTarget(
+                        "chat",
+                        Optional.empty(),
+                        Optional.of(hook.url("/secret")),
+                        Optional.empty(),
+                        Optional.empty());
+        root(0).calls().call(AlertCalls.add(new AddAlertRequest(target, Optional.of(true))));
+    }
+
+    /** No key that opens the old one is left. Tokens stay valid. */
+    private void followNewCa(String old) {
+        String pem =
+                await().atMost(SOON)
+                        .ignoreExceptions()
+                        .until(
+                                () -> cluster.atSocket(0).authority().pem(),
+                                now -> !now.equals(old));
+        operator = Credentials.ofUser(token, Pem.certificates(pem));
+        await().atMost(SOON)
+                .ignoreExceptions()
+                .untilAsserted(
+                        () ->
+                                assertThat(cluster.atSocket(0).all())
+                                        .filteredOn(each -> each.role() == Role.NODE)
+                                        .noneMatch(AccessView::outdated));
+        Token admin =
+                Token.parse(
+                                cluster.atSocket(0)
+                                        .createToken(GrantRequest.of(Role.ADMIN, "alice"))
+                                        .token())
+                        .orElseThrow();
+        nodes.callAs(Credentials.ofUser(admin, Pem.certificates(pem)));
     }
 
     private AdminClient root(int node) {
@@ -220,7 +289,10 @@ class RekeyIT {
                 role, name, List.of(), List.of(), OptionalLong.empty(), Optional.of(true));
     }
 
-    /** Until exactly these nodes have keys in the log, and certificates from the old CA. */
+    /**
+     * Until exactly these nodes have keys in the log, and certificates from the CA that the
+     * operator has.
+     */
     private void awaitKeysOf(Integer... returned) {
         List<Integer> all = List.of(returned);
         await().atMost(SOON)

@@ -53,6 +53,7 @@ final class Commands {
                     update-node relocate-node remove-node add-disk set-project remove-project
                     record-digest confirm-digest end-migration set-export set-export-keeping-mode
                     remove-export backups guarded set-closed invite redeem add-client rotate-ca
+                    share-sealing-key seal-secrets add-sealed-alert
                     certified ordered noted audit-delivered set-strict-reads repair-volume stock-taken
                     """);
 

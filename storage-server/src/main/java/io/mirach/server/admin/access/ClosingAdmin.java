@@ -14,6 +14,7 @@ import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.security.Certificates;
+import io.mirach.server.security.SecretKeeper;
 import io.mirach.server.security.TrustService;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -47,33 +48,46 @@ public final class ClosingAdmin {
         if (leader.state().security().isEmpty()) {
             Map<String, Grant> keys = new HashMap<>();
             List<String> obstacles = new ArrayList<>();
-            leader.inspect(leader.image().nodes().values(), new TrustService.Query(0))
-                    .forEach(
-                            (node, answer) -> {
-                                if (answer.isEmpty()) {
-                                    obstacles.add("node " + node + " does not answer");
-                                } else if (answer.get().key().isEmpty()) {
-                                    obstacles.add("node " + node + " has no state-dir");
-                                } else if (answer.get().trustVersion() > 0) {
-                                    obstacles.add(
-                                            "node "
-                                                    + node
-                                                    + " is still in 'mirach cluster init', which has to be repeated");
-                                } else if (keys.put(answer.get().key(), Grant.ofNode(node))
-                                        != null) {
-                                    obstacles.add("node " + node + " has the key of another node");
-                                }
-                            });
+            Map<String, Optional<TrustService.Inspection>> answers =
+                    leader.inspect(leader.image().nodes().values(), new TrustService.Query(0));
+            answers.forEach(
+                    (node, answer) -> {
+                        if (answer.isEmpty()) {
+                            obstacles.add("node " + node + " does not answer");
+                        } else if (answer.get().key().isEmpty()) {
+                            obstacles.add("node " + node + " has no state-dir");
+                        } else if (answer.get().trustVersion() > 0) {
+                            obstacles.add(
+                                    "node "
+                                            + node
+                                            + " is still in 'mirach cluster init', which has to be repeated");
+                        } else if (keys.put(answer.get().key(), Grant.ofNode(node)) != null) {
+                            obstacles.add("node " + node + " has the key of another node");
+                        }
+                    });
             requireNone(obstacles, "give each node a state-dir of its own, and restart it");
             UUID clusterId = leader.image().clusterId();
-            leader.changeTrust(
-                    new TrustCommand.Secure(
-                            Security.of(
-                                    clusterId,
-                                    false,
-                                    Certificates.newAuthority(
-                                            clusterId, Optional.empty(), clock.instant()),
-                                    keys)));
+            Security first =
+                    Security.of(
+                            clusterId,
+                            false,
+                            Certificates.newAuthority(clusterId, Optional.empty(), clock.instant()),
+                            keys);
+            if (leader.level().inForce() >= ClusterLevel.SAFE_DEFAULTS) {
+                first =
+                        SecretKeeper.sealed(
+                                first,
+                                SecretKeeper.members(leader.image()).stream()
+                                        .flatMap(
+                                                node ->
+                                                        answers
+                                                                .getOrDefault(
+                                                                        node.name(),
+                                                                        Optional.empty())
+                                                                .stream())
+                                        .toList());
+            }
+            leader.changeTrust(new TrustCommand.Secure(first));
         }
         return onceKnown();
     }

@@ -108,6 +108,10 @@ public final class GrantAdmin {
                 invitation.expiresAtMs());
     }
 
+    private Security signing() {
+        return leader.secrets().withOpenCa(leader.security());
+    }
+
     private Grant checked(GrantRequest request) {
         Grant grant = request.grantAt(clock.millis());
         TrustRules.requireProjects(grant, leader.image());
@@ -161,13 +165,13 @@ public final class GrantAdmin {
     }
 
     public ClientView certifyClient(ClientRequest request) {
-        leader.security();
+        signing();
         PublicKey key = Pem.publicKey(request.publicKey());
         String digest = Sha256.ofKey(key);
         leader.changeTrust(
                 new TrustCommand.AddClient(
                         digest, request.name(), request.replace().orElse(false), clock.millis()));
-        Security security = leader.security();
+        Security security = signing();
         Grant grant =
                 security.trust()
                         .ofKey(digest)
@@ -252,6 +256,8 @@ public final class GrantAdmin {
 
     public JoinView redeem(JoinRequest request) {
         Redemption redemption = new Redemption(request);
+        // Before the code is used up.
+        signing();
         MetaLeader invited =
                 leader.as(
                         redemption.caller(
@@ -280,7 +286,7 @@ public final class GrantAdmin {
     }
 
     private JoinView welcome(MetaLeader invited, Redemption redemption) {
-        Security security = leader.security();
+        Security security = signing();
         JoinView answer = redemption.answer(security, endpoints(), clock.instant());
         redemption.certified(security, answer).ifPresent(invited::change);
         return answer;
@@ -410,7 +416,7 @@ public final class GrantAdmin {
 
     /** Machines trust keys, so nothing waits for them: each fetches a new certificate by itself. */
     public AuthorityView rotate(RotateRequest request) {
-        Security security = leader.security();
+        Security security = signing();
         Authority old = security.authority();
         UUID clusterId = security.trust().clusterId();
         Instant now = clock.instant();
@@ -428,7 +434,8 @@ public final class GrantAdmin {
         if (atLevel) {
             next = Certificates.succeeding(clusterId, old, next);
         }
-        leader.changeTrust(new TrustCommand.Rotate(next));
+        leader.changeTrust(
+                new TrustCommand.Rotate(next.withKey(leader.secrets().seal(next.privateKey()))));
         return view(next, Certificates.warnings(old, next, now));
     }
 }

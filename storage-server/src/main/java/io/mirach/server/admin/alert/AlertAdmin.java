@@ -4,12 +4,14 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.alert.AddAlertRequest;
 import io.mirach.admin.alert.AlertTargetView;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.alert.AlertTarget;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AlertCommand;
+import io.mirach.server.metadata.alert.SealedTargets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -33,7 +35,16 @@ public final class AlertAdmin {
     }
 
     public AlertTargetView add(AddAlertRequest request) {
-        change(new AlertCommand.Add(request.target(), request.replace().orElse(false)));
+        leader.awaitReady();
+        AlertTarget target = request.target();
+        boolean replace = request.replace().orElse(false);
+        change(
+                leader.secrets().areSealed()
+                        ? new AlertCommand.AddSealed(
+                                SealedTargets.withoutSecrets(target),
+                                leader.secrets().seal(SealedTargets.text(target)),
+                                replace)
+                        : new AlertCommand.Add(target, replace));
         return one(request.target().name());
     }
 

@@ -5,6 +5,7 @@ import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.cluster.Secrets;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.backup.Erasure;
 import io.mirach.server.metadata.trust.Authority;
@@ -63,7 +64,7 @@ record ErasureCertificate(
     }
 
     /** Signed by the present CA. */
-    static ErasureCertificateView of(Erasure erasure, MetaState state) {
+    static ErasureCertificateView of(Erasure erasure, MetaState state, Secrets secrets) {
         Erasure.Act confirmed =
                 erasure.confirmed()
                         .orElseThrow(
@@ -98,7 +99,8 @@ record ErasureCertificate(
                                                 ofVolumes ? NOT_COVERED_OF_VOLUMES : NOT_COVERED))
                                 .toPrettyString()
                         + "\n";
-        Optional<Authority> authority = state.security().map(Security::authority);
+        Optional<Authority> authority =
+                state.security().map(secrets::withOpenCa).map(Security::authority);
         return new ErasureCertificateView(
                 text,
                 authority.map(ca -> signature(text, Pem.privateKey(ca.privateKey()))),

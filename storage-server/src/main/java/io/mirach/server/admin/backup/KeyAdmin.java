@@ -349,6 +349,7 @@ public final class KeyAdmin {
     }
 
     public ErasureCertificateView certificate(long id) {
-        return ErasureCertificate.of(desk.backups().erasure(id), desk.leader().state());
+        return ErasureCertificate.of(
+                desk.backups().erasure(id), desk.leader().state(), desk.leader().secrets());
     }
 }

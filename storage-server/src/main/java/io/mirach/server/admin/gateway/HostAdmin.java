@@ -24,6 +24,7 @@ import io.mirach.server.cluster.MappedSnapshots;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.HostCommand;
+import io.mirach.server.metadata.StoredHostSecrets;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -114,9 +115,10 @@ public record HostAdmin(
                         Scheduler.randomId(),
                         request.force(),
                         service.expired(volume.id()));
-        Optional<HostSecrets> secrets =
+        Optional<StoredHostSecrets> secrets =
                 request.secret()
-                        .map(secret -> HostSecrets.parse(secret, request.controllerSecret()));
+                        .map(secret -> HostSecrets.parse(secret, request.controllerSecret()))
+                        .map(plain -> StoredHostSecrets.of(plain).sealedBy(leader.secrets()::seal));
         if (request.migrate().orElse(false)) {
             leader.requireLevel(ClusterLevel.SAFE_DEFAULTS, "the migration of a mapping");
             return new AboutVolume(volume.id(), new HostCommand.Migrate(order, secrets), revision);

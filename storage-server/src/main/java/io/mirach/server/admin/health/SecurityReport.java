@@ -9,6 +9,8 @@ import io.mirach.model.trust.Trust;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.audit.AuditLog;
+import io.mirach.server.metadata.trust.Sealing;
+import io.mirach.server.metadata.trust.Security;
 import io.mirach.tls.ChannelTls;
 import io.mirach.tls.Pem;
 import java.time.Clock;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /** What {@code mirach status} says of security. It leaves the health as it is, for scripts. */
 public final class SecurityReport {
@@ -105,6 +108,13 @@ public final class SecurityReport {
         Instant end = Pem.certificates(trust.authority()).get(0).getNotAfter().toInstant();
         if (end.isBefore(clock.instant().plus(SOON))) {
             warnings.add("the CA ends at " + end + "; next: mirach ca rotate");
+        }
+        Security security = state.security().get();
+        if (security.sealing()
+                .flatMap(Sealing::exposedCa)
+                .equals(Optional.of(security.authority().privateKey()))) {
+            warnings.add(
+                    "the CA's key was on the data disks before level 7, and may remain in their old logs; next: mirach ca rotate");
         }
         AuditLog audit = state.audit();
         if (feedsSyslog

@@ -246,6 +246,7 @@ public final class StatusAdmin {
                         .withReasons(ClockHealth.of(clock.time(), clock.differing()))
                         .withReasons(new RecoveredCluster(leader, observations).reasons())
                         .withReasons(new AlertReports(leader.state()).reasons())
+                        .withReasons(LostSecrets.reasons(leader.state()))
                         .withReasons(
                                 new MasterKeyReports(leader.state(), observations.keyTroubles())
                                         .reasons(hasKeyService))

@@ -19,6 +19,7 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.Secrets;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
@@ -170,6 +171,10 @@ public final class MetaLeader {
                                                 "the cluster is open, and has no keys or users")
                                         .withRemedy(
                                                 "mirach cluster enable-tls; see docs/upgrade.md"));
+    }
+
+    public Secrets secrets() {
+        return meta.secrets();
     }
 
     /** Returns the version of the trust, once this node judges callers by it. */

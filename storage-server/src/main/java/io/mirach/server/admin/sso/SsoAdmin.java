@@ -64,7 +64,7 @@ public final class SsoAdmin {
         try (ProviderLink.Turn turn = open(sso)) {
             new Provider(turn, sso).keys();
         }
-        leader.changeTrust(new TrustCommand.SetSso(sso));
+        leader.changeTrust(new TrustCommand.SetSso(sso.withSecret(leader.secrets()::seal)));
         return viewOf(Optional.of(sso));
     }
 
@@ -85,6 +85,7 @@ public final class SsoAdmin {
     private Sso configured() {
         return leader.security()
                 .sso()
+                .map(sso -> sso.withSecret(leader.secrets()::open))
                 .orElseThrow(
                         () ->
                                 new MirachException(

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata.alert;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.alert.AlertTarget;
 import java.util.Collections;
 import java.util.Map;
@@ -13,13 +14,15 @@ import java.util.UUID;
  * @param sending the message that the leader owes; every leader sends this one first
  * @param failure of the leader's last attempt; empty if there was none
  * @param test the newest that was asked for
+ * @param sealed the whole target, from level 7 on; {@code target} then lacks its secrets
  */
 public record AlertState(
         AlertTarget target,
         Delivery delivery,
         Optional<Message> sending,
         String failure,
-        Optional<Test> test) {
+        Optional<Test> test,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> sealed) {
 
     /**
      * The events after the cursor. Receivers may drop a second message with the same id, so the
@@ -38,20 +41,26 @@ public record AlertState(
         }
     }
 
-    public static AlertState of(AlertTarget target, long newestEvent) {
+    public static AlertState of(AlertTarget target, Optional<String> sealed, long newestEvent) {
         return new AlertState(
                 target,
                 Delivery.startingAfter(newestEvent),
                 Optional.empty(),
                 "",
-                Optional.empty());
+                Optional.empty(),
+                sealed);
     }
 
     /** The new target gets what the old one has missed. */
-    public AlertState replacedBy(AlertTarget next) {
-        return next.equals(target)
+    public AlertState replacedBy(AlertTarget next, Optional<String> nextSealed) {
+        return next.equals(target) && nextSealed.equals(sealed)
                 ? this
-                : new AlertState(next, delivery, sending, "", Optional.empty());
+                : new AlertState(next, delivery, sending, "", Optional.empty(), nextSealed);
+    }
+
+    /** The same target, sealed or opened. */
+    public AlertState with(AlertTarget same, Optional<String> nextSealed) {
+        return new AlertState(same, delivery, sending, failure, test, nextSealed);
     }
 
     /** It also clears the failure. The leader logs one that lasts again. */
@@ -59,7 +68,7 @@ public record AlertState(
         return hasTest(id)
                 ? this
                 : new AlertState(
-                        target, delivery, sending, "", Optional.of(new Test(id, Map.of())));
+                        target, delivery, sending, "", Optional.of(new Test(id, Map.of())), sealed);
     }
 
     public AlertState tested(UUID id, String node, String why) {
@@ -69,7 +78,7 @@ public record AlertState(
         Map<String, String> failures = new TreeMap<>(test.orElseThrow().failures());
         failures.put(node, why);
         return new AlertState(
-                target, delivery, sending, failure, Optional.of(new Test(id, failures)));
+                target, delivery, sending, failure, Optional.of(new Test(id, failures)), sealed);
     }
 
     private boolean hasTest(UUID id) {
@@ -80,7 +89,7 @@ public record AlertState(
     public AlertState begun(long after, Message message) {
         return sending.isPresent() || delivery.cursor() != after
                 ? this
-                : new AlertState(target, delivery, Optional.of(message), failure, test);
+                : new AlertState(target, delivery, Optional.of(message), failure, test, sealed);
     }
 
     /**
@@ -95,6 +104,7 @@ public record AlertState(
                 next.orElse(delivery),
                 next.isPresent() ? Optional.empty() : sending,
                 why,
-                test);
+                test,
+                sealed);
     }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
  *
  * @param certificates what clients trust, the issuing one first
  * @param chain what follows a machine's certificate in a handshake
+ * @param privateKey from level 7 on, the meta group has it {@link SealingKey sealed}
  * @param lineage from level 4 on; see {@link io.mirach.tls.Lineage}
  */
 public record Authority(
@@ -28,6 +29,10 @@ public record Authority(
     /** Tells it from those before and after it. */
     public String id() {
         return Trust.idOf(Sha256.ofText(certificates));
+    }
+
+    public Authority withKey(String sealedOrOpened) {
+        return new Authority(certificates, chain, sealedOrOpened, lineage);
     }
 
     /** For logs: the key stays out. */

@@ -1,6 +1,7 @@
 package io.mirach.server.metadata.trust;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Trust;
 import java.util.List;
 import java.util.Map;
@@ -9,7 +10,7 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Which nodes can open the key that seals the secrets; from level 7 on.
+ * Which nodes can open the {@link SealingKey}; from level 7 on.
  *
  * @param copies of the key, each encrypted to a node's own key, by the digest of that
  * @param exposedCa the sealed key of a CA that data disks once had in plain text
@@ -25,8 +26,13 @@ public record Sealing(String keyId, Map<String, String> copies, Optional<String>
     public List<String> holders(Trust trust) {
         return copies.keySet().stream()
                 .flatMap(key -> trust.ofKey(key).stream())
-                .map(node -> node.name())
+                .map(Grant::name)
                 .sorted()
                 .toList();
+    }
+
+    /** Whether a secret was sealed by an earlier key, which nobody has any more. */
+    public boolean hasLost(String stored) {
+        return SealingKey.isSealed(stored) && !SealingKey.isSealedBy(keyId, stored);
     }
 }

@@ -12,6 +12,7 @@ import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.PeerConnections;
+import io.mirach.server.cluster.FormerKeys;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.dir.NodeIdentity;
 import io.mirach.server.security.Certificates;
@@ -128,6 +129,7 @@ public record NodeSecurity(
 
     /** A rekey takes no key that the log may name, or may have revoked. */
     void renewKey(String node) {
+        FormerKeys.addPresent(keyring);
         KeyPair key = Pem.newKey();
         keyring.replaceKey(key, Certificates.selfSigned(node, key, Scheduler.now()));
     }
