@@ -14,6 +14,7 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.simulation.world.World;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -122,8 +123,12 @@ final class Recoveries {
                                 && stage.ledger.promised().contains(backup)
                                 && !stage.ledger.bucket.hasDamageIn(backup.id.chain()),
                 () -> {
-                    site.chains().verify(backup.id);
-                    stage.await(site, () -> !site.reports().chain(backup.id.chain()).upkeep());
+                    Chain.Phase before = site.backups().chain(backup.id.chain()).phase();
+                    verify(site, backup);
+                    // Finding a reversion cancels the verification, so the user repeats it.
+                    if (site.backups().chain(backup.id.chain()).phase() != before) {
+                        verify(site, backup);
+                    }
                     Entitlement.require(
                             stage.ledger.bucket.hasDamageIn(backup.id.chain())
                                     || !stage.ledger.promised().contains(backup)
@@ -134,6 +139,11 @@ final class Recoveries {
                             "not verified: %s",
                             backup);
                 });
+    }
+
+    private void verify(Site site, Taken backup) {
+        site.chains().verify(backup.id);
+        stage.await(site, () -> !site.reports().chain(backup.id.chain()).upkeep());
     }
 
     private static Disk firstBackedUp(Stage stage, Volumes volumes) {
