@@ -49,7 +49,8 @@ final class Mover {
                                     log(
                                             "cancel move " + move.id(),
                                             MoveCommand.AdvanceMove.of(
-                                                    move, SlotMove.Phase.ENDING)));
+                                                    move,
+                                                    SlotMove.Phase.afterCopying(cluster.level()))));
         } else if (retires && world.chance(0.03)) {
             if (group.poolName().equals(Pool.DEFAULT)) {
                 log("retire " + group.id(), new MoveCommand.RetireGroups(List.of(group.id())));
