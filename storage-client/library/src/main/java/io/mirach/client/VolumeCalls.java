@@ -64,7 +64,7 @@ final class VolumeCalls {
     private final RoutingConfig config;
     private final Requester requester;
     private final AtomicBoolean doubtLogged = new AtomicBoolean();
-private volatile boolean namesSlots = true;
+    private volatile boolean namesSlots = true;
 
     VolumeCalls(
             VolumeLife life,
@@ -272,17 +272,21 @@ private volatile boolean namesSlots = true;
 
         /** Placement groups do not know why they admit no writer. */
         private MirachException withDoubt(MirachException refusal) {
-String name = life.name();
-Optional<Doubt> doubt = Doubt.of(life.volume());
-if (doubt.isEmpty()) { return refusal; }
-String detail = doubt.get().detail(name);
-String remedy = doubt.get().remedy(name);
-// A guest gets only an error number.
-if (doubtLogged.compareAndSet(false, true)) { LOG.warn("Writes are refused, since {}: {}", detail, remedy); }
-return new MirachException(ErrorCode.READ_ONLY, detail).withRemedy(remedy);
-}
+            String name = life.name();
+            Optional<Doubt> doubt = Doubt.of(life.volume());
+            if (doubt.isEmpty()) {
+                return refusal;
+            }
+            String detail = doubt.get().detail(name);
+            String remedy = doubt.get().remedy(name);
+            // A guest gets only an error number.
+            if (doubtLogged.compareAndSet(false, true)) {
+                LOG.warn("Writes are refused, since {}: {}", detail, remedy);
+            }
+            return new MirachException(ErrorCode.READ_ONLY, detail).withRemedy(remedy);
+        }
 
-private void againWithNewMap(ClusterImage used) {
+        private void againWithNewMap(ClusterImage used) {
             map.refresh();
             againIn(map.image().version() != used.version() ? 0 : pauseNanos());
             rounds++;
