@@ -62,11 +62,36 @@ resize_disks() {
     done
 }
 
+# migration_example TEXT: for all local disks. The hosts have no ssh. The disk with TLS stays at its remote gateway.
+migration_example() {
+    mountpoint -q host7/run/host8 || share host7 host8/run/libvirt /run/host8
+    example hypervisors "$1" | sed -E 's|qemu\+ssh://host8/system|qemu+unix:///system?socket=/run/host8/libvirt-sock|
+        /^mirach/ { s/ *#.*//; s/(.*)vm1(.*)/for volume in plain luks qcow2; do \1$volume\2; done/ }'
+}
+
+is_copying_memory() { on host7 virsh domjobinfo vm1 | grep '^Memory processed'; }
+write_requests() { on host7 virsh domblkstat vm1 vda | awk '$2 == "wr_req" { print $3 }'; }
+has_written_more_than() { (($(write_requests) > $1)); }
+
+# It is aborted after the destination's QEMU has opened the disks.
+fail_migration() {
+    local migration
+    on host7 virsh migrate-setspeed vm1 1
+    migration_example 'virsh migrate' | on host7 &
+    migration=$!
+    await is_copying_memory
+    # Not by await_writes: the destination's QEMU would take bytes from the serial port.
+    await has_written_more_than $(($(write_requests) + 3))
+    on host7 virsh domjobabort vm1
+    ! wait $migration || fail "the migration was not aborted"
+    await_writes
+    migration_example 'detach vm1 --gateway host8' | on host7
+    await_writes
+    on host7 virsh migrate-setspeed vm1 100000
+}
+
 migrate() {
-    # The hosts have no ssh. The disk with TLS stays at its remote gateway.
-    share host7 host8/run/libvirt /run/host8
-    example hypervisors 'virsh migrate' | sed -E 's|qemu\+ssh://host8/system|qemu+unix:///system?socket=/run/host8/libvirt-sock|
-        /^mirach/ { s/ *#.*//; s/(.*)vm1(.*)/for volume in plain luks qcow2; do \1$volume\2; done/ }' | on host7
+    migration_example 'virsh migrate' | on host7
     [ "$(on host8 virsh domstate vm1)" = running ] || fail "the guest does not run on host8"
     kill "$(<host7/var/lib/mirach/host7.pid)"
     await_writes

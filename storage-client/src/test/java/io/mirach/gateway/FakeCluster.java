@@ -11,6 +11,7 @@ import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.LayerId;
+import io.mirach.model.Migration;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Slot;
@@ -115,6 +116,12 @@ final class FakeCluster implements MirachClient {
     synchronized void withdraw(String volume) {
         VolumeId id = idOf(volume);
         access.put(id, accessTo(id).withoutExports(export -> true));
+        publish();
+    }
+
+    synchronized void migrate(String volume, Optional<Migration> migration) {
+        VolumeId id = idOf(volume);
+        access.put(id, accessTo(id).withMigration(migration));
         publish();
     }
 

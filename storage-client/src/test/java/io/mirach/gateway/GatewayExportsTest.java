@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.Attachment.Mode;
+import io.mirach.model.Migration;
 import io.mirach.model.Snapshot;
 import io.mirach.nbd.ExportDescription;
 import io.mirach.nbd.SessionClient;
@@ -11,6 +12,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.MapScope;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -294,6 +296,28 @@ class GatewayExportsTest {
         cluster.order("alpha", "gw", Mode.READ_WRITE);
         assertThat(exports.ended()).isEmpty();
         assertThat(cluster.events()).hasSize(2);
+    }
+
+    @Test
+    void theSourceOfAFinishedMigrationHasLostNothing() {
+        GatewayExports exports = exports(false);
+        cluster.order("alpha", "gw", Mode.READ_WRITE);
+        cluster.migrate("alpha", Optional.of(new Migration(1, "gw", "next", 1)));
+        cluster.content("alpha").fence();
+        assertThat(exports.ended()).isEmpty();
+    }
+
+    @Test
+    void aSourceWithoutAnOrderKeepsTheVolumeUntilItsMigrationEnds() {
+        cluster.leaveAttachment("alpha", "gw", Mode.READ_WRITE);
+        cluster.migrate("alpha", Optional.of(new Migration(1, "gw", "next", 1)));
+        GatewayExports exports = exports(true);
+        exports.releaseLeftovers();
+        SessionClient.transmitting(exports, "alpha", true).disconnect();
+        assertThat(cluster.events()).containsExactly("attach alpha READ_WRITE");
+
+        cluster.migrate("alpha", Optional.empty());
+        assertThat(cluster.events()).endsWith("detach alpha");
     }
 
     @Test

@@ -52,7 +52,7 @@ import picocli.CommandLine.Parameters;
             "  mirach attach vm1 --to host7",
             "  mirach attach vm1 --gateway host7 --read-only",
             "  mirach attach cluster-disk --gateway host7 --shared",
-            "  mirach attach vm1 --gateway host8  --migrate",
+            "  mirach attach vm1 --gateway host8 --migrate",
             "  mirach attach vm1 --gateway host8 --force",
             "  qemu-system-x86_64 -drive \"file=$(mirach attach vm1 | head -1),format=raw\" ..."
         })

@@ -487,4 +487,23 @@ class MapCommandsTest extends CliOnFakeHost {
         run("map", "db");
         assertThat(sent().get("secret").asText()).startsWith("DHHC").isNotEqualTo(first);
     }
+
+    @Test
+    void aMigrationIsAskedForAndNothingElseIs() throws IOException {
+        mapped("--migrate");
+        assertThat(sent().path("migrate").asBoolean()).isTrue();
+        assertThat(run("map", "db", "--migrate", "--shared").exitCode()).isEqualTo(2);
+    }
+
+    @Test
+    void aReleasedNodeThatKnowsNoMigrationIsToldAsTooOld() throws IOException {
+        cluster(NEAR)
+                .on(VOLUME, volume())
+                .refuse(
+                        ORDER,
+                        "INVALID_ARGUMENT",
+                        "the field 'migrate' is unknown; there are [host]",
+                        "");
+        assertThat(run("map", "db", "--migrate").err()).contains("error: UNSUPPORTED_VERSION");
+    }
 }

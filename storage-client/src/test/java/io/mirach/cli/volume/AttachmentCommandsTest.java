@@ -7,6 +7,7 @@ import static io.mirach.cli.volume.VolumeViews.free;
 import static io.mirach.cli.volume.VolumeViews.held;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.admin.GatewayView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
 import io.mirach.model.Attachment;
@@ -141,5 +142,25 @@ class AttachmentCommandsTest extends CliOnFakeServer {
         assertThat(run("detach", "vm1").err()).startsWith("error: NOT_ATTACHED: ");
         assertThat(run("detach", "vm1", "--gateway", "x").err()).startsWith("error: CONFLICT: ");
         assertThat(server.calls()).containsOnly("GET /v1/volumes/vm1", "GET /v1/gateways");
+    }
+
+    @Test
+    void detachOfASourceThatWasFencedAlreadySucceeds() {
+        server.on("GET /v1/volumes/vm1", held("gw", Attachment.State.LIVE))
+                .on(
+                        "GET /v1/gateways",
+                        List.of(
+                                new GatewayView(
+                                        "old",
+                                        "h",
+                                        List.of(),
+                                        GatewayView.State.UP,
+                                        0,
+                                        List.of(),
+                                        List.of())));
+        CliRun run = run("detach", "vm1", "--gateway", "old");
+        assertThat(run.out()).isEqualTo("volume vm1 is not attached at gateway old\n");
+        assertThat(run.exitCode()).isZero();
+        assertThat(server.calls()).allMatch(call -> call.startsWith("GET"));
     }
 }

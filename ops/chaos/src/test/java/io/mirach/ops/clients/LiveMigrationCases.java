@@ -44,8 +44,7 @@ abstract class LiveMigrationCases {
             try (QemuGuest source =
                     new QemuGuest(work, "source", image, "churn", disk(first), "-object", KEY)) {
                 source.awaitRoundAfter(20);
-                cluster.mirach(
-                        "attach", "guest", "--gateway", "host8", "--migrate", "--window", "5m");
+                cluster.mirach("attach", "guest", "--gateway", "host8", "--migrate");
                 String way = "unix:" + work.resolve("migration");
                 try (QemuGuest target =
                         new QemuGuest(
@@ -63,9 +62,10 @@ abstract class LiveMigrationCases {
                     source.awaitStatus("postmigrate");
                     target.awaitStatus("running");
                     target.awaitRoundAfter(before);
-                    cluster.mirach("detach", "guest", "--gateway", "host7");
+                    target.awaitRoundAfter(target.lastRound() + 1);
 
                     assertThatTheFormerSelfCannotWrite(source);
+                    cluster.mirach("detach", "guest", "--gateway", "host7");
                     target.awaitRoundAfter(target.lastRound() + 5);
                     target.say("stop");
                     MatchResult end = target.awaitEnd(QemuGuest.ALL_HOLDS);
