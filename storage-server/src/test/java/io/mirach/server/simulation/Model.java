@@ -269,7 +269,7 @@ final class Model {
 
     private final World world;
     private final FakeRaft raft;
-    private final Tally tally;
+    final Tally tally;
     private final Map<VolumeId, Content> volumes = new TreeMap<>();
     private final Map<Long, Cut> cuts = new HashMap<>();
     private final SlotHolders holders = new SlotHolders();

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 final class Scenario {
     /** What a seed has beside guests, owners and moves. */
     enum Kind {
-        /** An idle time at the end. */
+        /** Live migrations, and an idle time at the end. */
         PLAIN,
         TENANTS,
         /** It begins at an older level, and is raised in the first storm. */
@@ -98,6 +98,11 @@ final class Scenario {
             Sharers sharers = new Sharers(cluster);
             users.put("the sharers", sharers::act);
             clients.addAll(sharers.gateways);
+        }
+        if (kind == Kind.PLAIN) {
+            Migrator migrator = new Migrator(cluster);
+            users.put("the migrator", migrator::act);
+            clients.addAll(migrator.gateways);
         }
         for (int i = 0; i < (kind == Kind.MOVES ? 1 : STORMS); i++) {
             storming = true;

@@ -26,6 +26,8 @@ final class Tally {
         REPAIRED("repaired blocks", 30),
         UNREADABLE("rebuilt a replica with damaged records", 100),
         RAISED("raised the level", 16),
+        MIGRATED("completed a live migration", 16),
+        NOT_MIGRATED("called one off", 16),
         MOVED("moved slots", 4);
 
         private final String words;
@@ -96,6 +98,14 @@ final class Tally {
     void moved() {
         moves++;
         reach(Reached.MOVED);
+    }
+
+    void migrated() {
+        reach(Reached.MIGRATED);
+    }
+
+    void failedMigration() {
+        reach(Reached.NOT_MIGRATED);
     }
 
     void stoppedMove() {
