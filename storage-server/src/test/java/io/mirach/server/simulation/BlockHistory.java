@@ -19,6 +19,7 @@ final class BlockHistory {
         private final long begin;
         private long end = OPEN;
         private boolean certain;
+        private boolean isRead;
         private BooleanSupplier excuses = () -> false;
 
         private Write(String what, LongPredicate leaves, long begin) {
@@ -72,13 +73,20 @@ final class BlockHistory {
         return candidates(from, until).stream().anyMatch(write -> write.excuses.getAsBoolean());
     }
 
+    /** Whether all that could change the block had ended before a time. */
+    boolean isUnchangedSince(long time) {
+        return writes.stream().allMatch(write -> write.isRead || write.end < time);
+    }
+
     /** Checks a read. Later reads must not go back behind it. */
     boolean read(long value, long from, long until) {
         List<Write> sources = sources(value, from, until);
         if (sources.size() == 1) {
             sources.get(0).acknowledged(until);
         }
-        begin("read " + value, found -> found == value, from).acknowledged(until);
+        Write read = begin("read " + value, found -> found == value, from);
+        read.isRead = true;
+        read.acknowledged(until);
         return !sources.isEmpty();
     }
 

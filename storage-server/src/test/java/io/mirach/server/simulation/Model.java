@@ -55,7 +55,7 @@ final class Model {
 
     static final int HOT_BLOCKS = 32;
 
-    private static final List<Integer> BLOCKS =
+    static final List<Integer> BLOCKS =
             Stream.concat(
                             PAIRS.stream().flatMap(first -> Stream.of(first, first + 1)),
                             IntStream.range(FIRST_HOT, FIRST_HOT + HOT_BLOCKS).boxed())
@@ -155,6 +155,8 @@ final class Model {
         int deletions;
         int deletionsWithSnapshots;
         final Map<Long, Frozen> snapshots = new TreeMap<>();
+        // The groups whose recovery excuses nothing, since a move has a whole copy elsewhere.
+        final Set<PlacementGroupId> outlasts = new HashSet<>();
         private final Map<Integer, BlockHistory> blocks = new HashMap<>();
         private final NavigableMap<Long, List<BlockHistory.Write>> writesByEpoch = new TreeMap<>();
         private Volume last;
@@ -196,6 +198,10 @@ final class Model {
                     || parent.filter(known -> known.wasWritten(block)).isPresent();
         }
 
+        private boolean isQuiet(int block) {
+            return quiet.include(last.id(), block, history(block));
+        }
+
         private void lose(int block) {
             long now = tick();
             set("loss", block, value -> had(block, value, now)).excusing(() -> true);
@@ -233,9 +239,10 @@ final class Model {
 
         void read(int block, long value, long from) {
             long until = tick();
-            tally.read(wasWritten(block) && (unsettled || history(block).isExcused(from, until)));
+            boolean mayBeAny = unsettled && !isQuiet(block);
+            tally.read(wasWritten(block) && (mayBeAny || history(block).isExcused(from, until)));
             world.check(
-                    unsettled ? had(block, value, until) : history(block).read(value, from, until),
+                    mayBeAny ? had(block, value, until) : history(block).read(value, from, until),
                     () ->
                             "block "
                                     + block
@@ -272,6 +279,7 @@ final class Model {
     final Tally tally;
     private final Map<VolumeId, Content> volumes = new TreeMap<>();
     private final Map<Long, Cut> cuts = new HashMap<>();
+    private final QuietBlocks quiet = new QuietBlocks();
     private final SlotHolders holders = new SlotHolders();
     private MetaState state = MetaState.EMPTY;
     // Then a recovery may have been ordered below the level that marks volumes.
@@ -296,6 +304,11 @@ final class Model {
         return volumes.get(volume.id());
     }
 
+    /** Every replica has all entries now. */
+    void atRest() {
+        quiet.rest(state.image().orElseThrow(), raft, tick());
+    }
+
     void follow(MetaState next, long index) {
         if (next.image().isEmpty()) {
             return;
@@ -307,6 +320,7 @@ final class Model {
         }
         MetaState earlier = state;
         state = next;
+        quiet.follow(before, next);
 
         earlier.moves().underWay().values().stream()
                 .filter(
@@ -468,7 +482,7 @@ final class Model {
     /** From now on its writes, snapshots and rollbacks are checked again. */
     private void settle(Content content) {
         content.unsettled = false;
-        BLOCKS.forEach(content::lose);
+        BLOCKS.stream().filter(block -> !content.isQuiet(block)).forEach(content::lose);
     }
 
     /** Only a survivor that lacks entries excuses a loss, and only in its group. */
@@ -483,8 +497,12 @@ final class Model {
         world.trace(group.id() + " has lost entries");
         for (Content content : volumes.values()) {
             for (int block : BLOCKS) {
-                if (holders.include(state, content.last.id(), block, group.id())) {
-                    content.lose(block);
+                if (holders.include(state, content.last.id(), block, group.id())
+                        && !content.outlasts.contains(group.id())) {
+                    if (!content.isQuiet(block)
+                            || !quiet.survive(content.last.id(), block, group, survived)) {
+                        content.lose(block);
+                    }
                     content.snapshots.values().stream()
                             .filter(
                                     each ->

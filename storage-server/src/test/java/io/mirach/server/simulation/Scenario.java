@@ -30,6 +30,8 @@ final class Scenario {
         SHARERS,
         /** All volumes are in an encrypted project, in a cluster that enforces authentication. */
         ENCRYPTED,
+        /** The stories of {@link StaleSurvivors} in place of storms. */
+        SURVIVORS,
         /** Only one storm, with sharers half of the time, and mostly with the loss of a quorum. */
         MOVES
     }
@@ -104,7 +106,11 @@ final class Scenario {
             users.put("the migrator", migrator::act);
             clients.addAll(migrator.gateways);
         }
-        for (int i = 0; i < (kind == Kind.MOVES ? 1 : STORMS); i++) {
+        if (kind == Kind.SURVIVORS) {
+            new StaleSurvivors(cluster, owner, guests.get(0), this::awaitRest).run();
+        }
+        int storms = kind == Kind.SURVIVORS ? 0 : kind == Kind.MOVES ? 1 : STORMS;
+        for (int i = 0; i < storms; i++) {
             storming = true;
             guests.forEach(guest -> work(guest.process.name(), guest.process, guest::act));
             users.forEach((name, step) -> work(name, owners, step));

@@ -45,6 +45,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 
 /** The nodes of one seed, and the way to their API. */
 final class SimulatedCluster implements FakeRaft.Observer {
@@ -71,6 +72,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
     private final Tally tally;
     private int names;
     private final Map<String, CompletableFuture<Void>> awaited = new HashMap<>();
+    private Runnable afterMap = () -> {};
     private String folderName = "";
 
     SimulatedCluster(World world, Scenario.Kind kind, Tally tally) {
@@ -150,6 +152,7 @@ final class SimulatedCluster implements FakeRaft.Observer {
         if (machine instanceof MetadataStateMachine meta) {
             MetaState before = model.state();
             model.follow(meta.export().state(), meta.appliedPosition().index());
+            afterMap.run();
             model.state().image().stream()
                     .flatMap(map -> map.volumes().values().stream())
                     .filter(volume -> volume.lifecycle().trashed().isPresent())
@@ -212,6 +215,17 @@ final class SimulatedCluster implements FakeRaft.Observer {
                                 "Open",
                                 "Place"));
         world.await(awaited.computeIfAbsent(step, any -> new CompletableFuture<>()), nanos);
+    }
+
+    /** Acts once, as soon as the committed map makes a condition hold, and before any node can. */
+    void atMap(BooleanSupplier condition, Runnable action) {
+        afterMap =
+                () -> {
+                    if (condition.getAsBoolean()) {
+                        afterMap = () -> {};
+                        action.run();
+                    }
+                };
     }
 
     String newName(String prefix) {

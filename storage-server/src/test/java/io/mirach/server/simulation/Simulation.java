@@ -48,6 +48,7 @@ public final class Simulation {
         boolean traces = words.remove("--trace");
         boolean backups = words.remove("--backups");
         boolean moves = words.remove("--moves");
+        boolean survivors = words.remove("--survivors");
         boolean encrypted = words.remove("--encrypted");
         long[] seeds =
                 words.stream().allMatch(word -> word.matches("\\d{1,7}(-\\d{1,7})?"))
@@ -55,7 +56,7 @@ public final class Simulation {
                         : new long[0];
         if (seeds.length == 0) {
             System.err.println(
-                    "usage: ops/simulate [--backups|--moves|--encrypted] [--trace] SEED|FIRST-LAST...");
+                    "usage: ops/simulate [--backups|--moves|--survivors|--encrypted] [--trace] SEED|FIRST-LAST...");
             System.exit(2);
         }
         Tally tally = new Tally();
@@ -65,9 +66,9 @@ public final class Simulation {
             Scenario.Kind kind =
                     moves
                             ? Scenario.Kind.MOVES
-                            : encrypted || seeds[i] % 16 == 12
-                                    ? Scenario.Kind.ENCRYPTED
-                                    : KINDS.get((int) (seeds[i] % KINDS.size()));
+                            : survivors
+                                    ? Scenario.Kind.SURVIVORS
+                                    : encrypted ? Scenario.Kind.ENCRYPTED : kindOf(seeds[i]);
             BiConsumer<World, Path> scenario =
                     backups
                             ? (world, folder) -> new BackupScenario(world, folder, successes).run()
@@ -86,7 +87,9 @@ public final class Simulation {
                 failures++;
                 System.out.println(
                         "replay: ops/simulate "
-                                + (backups ? "--backups " : moves ? "--moves " : "")
+                                + (backups
+                                        ? "--backups "
+                                        : moves ? "--moves " : survivors ? "--survivors " : "")
                                 + "--trace "
                                 + seeds[i]);
             }
@@ -97,7 +100,7 @@ public final class Simulation {
             System.out.println("steps that succeeded: " + successes);
             System.exit(failures > 0 ? 1 : 0);
         }
-        if (moves) {
+        if (moves || survivors) {
             System.exit(tally.reportMoves() && failures == 0 ? 0 : 1);
         }
         List<String> missed =
@@ -113,6 +116,14 @@ public final class Simulation {
                                 || (seeds.length >= SEEDS_FOR_ALL_COMMANDS && !missed.isEmpty())
                         ? 1
                         : 0);
+    }
+
+    private static Scenario.Kind kindOf(long seed) {
+        return switch ((int) (seed % 16)) {
+            case 7 -> Scenario.Kind.SURVIVORS;
+            case 12 -> Scenario.Kind.ENCRYPTED;
+            default -> KINDS.get((int) (seed % KINDS.size()));
+        };
     }
 
     private static LongStream seeds(String range) {

@@ -229,7 +229,7 @@ final class VolumeOwner {
                 .ifPresent(snapshot -> deleteSnapshot(volume, snapshot, world.chance(0.5)));
     }
 
-    private void deleteSnapshot(Volume volume, Snapshot snapshot, boolean deferred) {
+    void deleteSnapshot(Volume volume, Snapshot snapshot, boolean deferred) {
         Optional<Model.Frozen> content =
                 Optional.ofNullable(cluster.model.of(volume).snapshots.get(snapshot.id()));
         SnapshotName name = nameOf(volume, snapshot);

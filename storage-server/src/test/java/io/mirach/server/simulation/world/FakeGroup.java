@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -75,6 +76,7 @@ public final class FakeGroup {
     private final LogPosition base;
     private final List<Entry> committed = new ArrayList<>();
     private final Deque<Entry> pending = new ArrayDeque<>();
+    private Set<UUID> heldBack = Set.of();
     private Members members;
     private long membersIndex = -1;
     private long term;
@@ -130,6 +132,16 @@ public final class FakeGroup {
         Map<UUID, ReplicatedStateMachine<?>> machines = new TreeMap<>();
         running.forEach((dir, log) -> machines.put(dir, log.machine));
         return machines;
+    }
+
+    /** The data dirs that have a log. */
+    public List<UUID> holders() {
+        return List.copyOf(logs.keySet());
+    }
+
+    /** From now on just these followers get no entries, though their nodes are well. */
+    public void holdBack(List<UUID> dataDirs) {
+        heldBack = Set.copyOf(dataDirs);
     }
 
     /** The next start of a stopped data dir finds its log damaged. */
@@ -241,6 +253,7 @@ public final class FakeGroup {
                         each ->
                                 !each.getValue().equals(leader)
                                         && (!includes(members, each.getKey())
+                                                || heldBack.contains(each.getKey())
                                                 || !reaches(leader, each.getKey())
                                                 || network.strikes()));
         reached.values().forEach(this::send);

@@ -47,6 +47,7 @@ public final class Network {
     private final World world;
     private final Map<String, Listener> listeners = new HashMap<>();
     private final Map<Set<String>, Long> cutUntilNanos = new HashMap<>();
+    private final Map<Map.Entry<String, Opcode>, Long> withheldUntilNanos = new HashMap<>();
     private Optional<String> muted = Optional.empty();
     private Optional<String> slowed = Optional.empty();
     private double faultRate;
@@ -72,6 +73,11 @@ public final class Network {
     /** Loses what one process sends by the native protocol. It still receives, and replicates. */
     public void mute(Optional<String> process) {
         muted = process;
+    }
+
+    /** Loses the answers to one kind of a process's requests, until a time. */
+    public void withhold(String process, Opcode opcode, long untilNanos) {
+        withheldUntilNanos.put(Map.entry(process, opcode), untilNanos);
     }
 
     /** Delays all requests to one process, and all that it asks. */
@@ -273,7 +279,11 @@ public final class Network {
             if (!awaited) {
                 return;
             }
-            if (loses(to.loop.process(), from.process()) || strikes()) {
+            if (loses(to.loop.process(), from.process())
+                    || world.now()
+                            < withheldUntilNanos.getOrDefault(
+                                    Map.entry(from.process().name(), opcode), 0L)
+                    || strikes()) {
                 breakOff();
                 return;
             }
