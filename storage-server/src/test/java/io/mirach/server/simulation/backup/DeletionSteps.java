@@ -43,7 +43,7 @@ record DeletionSteps(
             }
         }
         delete(disk);
-        for (int i = world.random().nextInt(1, 5); i > 0; i--) {
+        for (int i = world.random().nextInt(3, 8); i > 0; i--) {
             mishap(disk);
         }
         if (world.chance(0.8)) {
@@ -71,9 +71,9 @@ record DeletionSteps(
     private void mishap(Disk disk) {
         World world = stage.world;
         Site site = disk.site;
-        switch (world.random().nextInt(12)) {
+        switch (world.random().nextInt(14)) {
             case 0, 1 -> bringBack(disk);
-            case 2 ->
+            case 2, 12, 13 ->
                     stage.tries(
                             "reuse name",
                             disk,
