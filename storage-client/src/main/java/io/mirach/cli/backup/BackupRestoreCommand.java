@@ -209,7 +209,9 @@ final class BackupRestoreCommand extends ChangeCommand {
                 requireNotRenamed(backup.id().chain());
             }
             warn(chosen.view());
-            requireInstant(backup);
+            if (!alone) {
+                requireInstant(backup, at);
+            }
             String what =
                     "backup %s of %s to %s, %s%s"
                             .formatted(
@@ -236,8 +238,8 @@ final class BackupRestoreCommand extends ChangeCommand {
     }
 
     /** Nothing remembers the instant of the group's other files, so each command must name it. */
-    private void requireInstant(Backup backup) {
-        if (!backup.others().isEmpty() && !alone && at.filter(Moment::isDate).isEmpty()) {
+    static void requireInstant(Backup backup, Optional<String> at) {
+        if (!backup.others().isEmpty() && at.filter(Moment::isDate).isEmpty()) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "volume "

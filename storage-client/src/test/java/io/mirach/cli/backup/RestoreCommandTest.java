@@ -1,6 +1,7 @@
 package io.mirach.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.backup.BackupView;
@@ -162,6 +163,17 @@ class RestoreCommandTest extends CliOnFakeServer {
         assertThat(ordered())
                 .map(request -> request.contains("\"number\":1"))
                 .containsExactly(false, true, true);
+    }
+
+    @Test
+    void aFileOfAGroupsMemberNeedsADate() {
+        Backup member = backup("a", 1, "b");
+        for (Optional<String> at : List.of(Optional.<String>empty(), Optional.of("2h"))) {
+            assertThatThrownBy(() -> BackupRestoreCommand.requireInstant(member, at))
+                    .hasMessageContaining("consistency group");
+        }
+        BackupRestoreCommand.requireInstant(member, Optional.of("2027-01-31T18:00"));
+        BackupRestoreCommand.requireInstant(backup("c", 1), Optional.empty());
     }
 
     /** A chain whose record is of the time 10000. */
