@@ -73,7 +73,11 @@ final class Operator {
         switch (world.random().nextInt(5)) {
             case 0 -> {
                 world.trace("freezes " + victim.name());
-                victim.freeze(nanos);
+                if (world.chance(0.5)) {
+                    victim.freeze(nanos);
+                } else {
+                    victim.suspend(World.SECOND + nanos);
+                }
             }
             case 1 -> {
                 world.trace("cuts off " + victim.name());

@@ -143,6 +143,11 @@ final class Scenario {
         }
         workers.put("the last reader", guests.get(0).process.start(guests.get(0)::readAll));
         awaitRest(() -> true);
+        if (world.chance(0.5)) {
+            PausedLeader paused = new PausedLeader(cluster, guests.get(0), guests.get(1));
+            workers.put("the paused leader's guests", guests.get(0).process.start(paused::strike));
+            awaitRest(() -> true);
+        }
         awaitRest(
                 () -> {
                     owner.deleteAll();

@@ -40,6 +40,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     private static final int SEGMENTS_PER_CHECKPOINT = 6;
     // As in the real log.
     private static final int RECENT_ENTRIES = 16;
+    private static final long HELD_NANOS = 450 * World.MS;
 
     private record Contact(long atNanos, long matchIndex, boolean needsBackfill) {}
 
@@ -127,7 +128,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     void timeOut(long nanos) {
         if (leader.isPresent()
                 && !host.process.isFrozen()
-                && world.now() - (leads() ? quorumNanos : heardNanos) > nanos) {
+                && host.process.seemsSince(leads() ? quorumNanos : heardNanos) > nanos) {
             changeRole(stored.term, Optional.empty());
         }
     }
@@ -295,7 +296,9 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
 
     @Override
     public CompletableFuture<Void> readable(boolean strict) {
-        return leads() && group.hasLease(this) && applied().term() == stored.term
+        // A strict read asks the majority. Any other goes by this replica's own clock.
+        boolean believes = !strict && host.process.seemsSince(quorumNanos) < HELD_NANOS;
+        return leads() && (believes || group.hasLease(this)) && applied().term() == stored.term
                 ? CompletableFuture.completedFuture(null)
                 : refused(RefusedException.Reason.NOT_READY);
     }

@@ -17,6 +17,8 @@ public final class SimulatedProcess {
     private final String name;
     private final CompletableFuture<Void> crash = new CompletableFuture<>();
     private long frozenUntilNanos;
+    private long suspendedAtNanos;
+    private long resumedAtNanos;
     private boolean ended;
 
     public SimulatedProcess(World world, String name) {
@@ -70,6 +72,19 @@ public final class SimulatedProcess {
     /** As SIGSTOP does, or a long garbage collection. */
     public void freeze(long nanos) {
         frozenUntilNanos = world.now() + nanos;
+    }
+
+    /** As a hypervisor does: the clock by which its leaders count stands still too. */
+    public void suspend(long nanos) {
+        freeze(nanos);
+        suspendedAtNanos = world.now();
+        resumedAtNanos = frozenUntilNanos;
+    }
+
+    /** How long ago a moment seems to this process. */
+    long seemsSince(long nanos) {
+        long missed = Math.min(world.now(), resumedAtNanos) - Math.max(nanos, suspendedAtNanos);
+        return world.now() - nanos - Math.max(0, missed);
     }
 
     boolean isFrozen() {
