@@ -23,7 +23,7 @@ public final class SystemUsers {
 
     /** The numbers of the user's groups. */
     static List<String> groupsOf(int uid) throws IOException {
-        return List.of(id("-G", Integer.toUnsignedString(uid)).split(" "));
+        return List.of(id("-G", Integer.toUnsignedString(uid)).split(" ", -1));
     }
 
     private static String id(String option, String user) throws IOException {
