@@ -108,7 +108,8 @@ class ClusterRecoverIT {
                                                 new SecurityConfig(
                                                         Optional.of(folder.resolve("state")),
                                                         Optional.empty(),
-                                                        Optional.empty())));
+                                                        Optional.empty(),
+                                                        false)));
         cluster.start(0);
         write(before, MIB, 1);
         awaitLeaders();
@@ -248,7 +249,8 @@ class ClusterRecoverIT {
                                                 new SecurityConfig(
                                                         Optional.of(folder.resolve("state")),
                                                         Optional.empty(),
-                                                        Optional.empty())));
+                                                        Optional.empty(),
+                                                        false)));
         cluster.start(0);
 
         assertThat(mirach("cluster recover --dry-run")).contains("is quarantined, but readable");

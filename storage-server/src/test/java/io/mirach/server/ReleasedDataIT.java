@@ -155,7 +155,8 @@ class ReleasedDataIT {
                     new SecurityConfig(
                             Optional.of(folder.resolve("state-" + (node + 1))),
                             Optional.empty(),
-                            vault);
+                            vault,
+                            false);
             cluster.reconfigure(
                     node, config -> NodeDraft.edited(config, draft -> draft.security = stored));
         }

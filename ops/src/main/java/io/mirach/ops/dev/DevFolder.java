@@ -168,6 +168,7 @@ final class DevFolder {
                 config.put("native-address", settings.nativeAddress(node));
                 config.put("http-address", settings.httpAddress(node));
                 config.put("raft-address", settings.raftAddress(node));
+                config.put("refuse-other-users", true);
                 config.put("zone", "dev");
                 config.put("rack", "rack-" + node);
                 // 'mirach status' shows the one when the node is down, 'mirach node restart' runs

@@ -45,6 +45,8 @@ class DevFolderTest {
                         "raft-address: \"127.0.0.1:12006\"",
                         "rack: \"rack-2\"",
                         "start-command: \"mirach dev node start 2\"");
+        assertThat(NodeConfigFile.read(temp.resolve("node-2.yaml")).security().refuseOtherUsers())
+                .isTrue();
         assertThat(NodeConfigFile.read(temp.resolve("node-2.yaml")).labels())
                 .containsEntry(
                         "restart-command",

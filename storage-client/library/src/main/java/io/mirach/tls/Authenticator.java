@@ -34,6 +34,7 @@ public final class Authenticator {
     private final BooleanSupplier closedWithoutTrust;
     private final Refusals refusals;
     private final LongSupplier clock;
+    private final Neighbours neighbours;
     private final ChannelTls tls;
     private final Strangers strangers = new Strangers();
     private final Set<Visitor> visitors = ConcurrentHashMap.newKeySet();
@@ -49,6 +50,17 @@ public final class Authenticator {
             BooleanSupplier closedWithoutTrust,
             Refusals refusals,
             LongSupplier clock) {
+        this(keyring, closedWithoutTrust, refusals, clock, Neighbours.ALL);
+    }
+
+    /** The same where only some users of this machine may connect. */
+    public Authenticator(
+            Keyring keyring,
+            BooleanSupplier closedWithoutTrust,
+            Refusals refusals,
+            LongSupplier clock,
+            Neighbours neighbours) {
+        this.neighbours = neighbours;
         this.keyring = keyring;
         this.closedWithoutTrust = closedWithoutTrust;
         this.refusals = refusals;
@@ -65,6 +77,10 @@ public final class Authenticator {
 
     public Keyring keyring() {
         return keyring;
+    }
+
+    public Neighbours neighbours() {
+        return neighbours;
     }
 
     public Strangers strangers() {
@@ -165,6 +181,7 @@ public final class Authenticator {
             channel.closeFuture().addListener(closed -> visitors.remove(visitor));
             visitor.receive(tls);
         }
+        neighbours.guard(channel);
         return visitor;
     }
 

@@ -85,7 +85,8 @@ final class ClosedCluster implements AutoCloseable {
                                                                         folder.resolve(
                                                                                 config.name())),
                                                                 syslog,
-                                                                transit))));
+                                                                transit,
+                                                                false))));
         nodes.startAll();
         List<String> codes = atSocket(0).found(new FoundRequest(3, 3, Optional.empty())).codes();
         assertThat(atSocket(1).joinNode(new NodeJoinRequest(codes.get(0))).missingNodes())

@@ -71,7 +71,8 @@ class ClosingIT {
                                                                         folder.resolve(
                                                                                 config.name())),
                                                                 Optional.empty(),
-                                                                Optional.empty())));
+                                                                Optional.empty(),
+                                                                false)));
                 nodes.start(node);
             }
             nodes.awaitHealthy();

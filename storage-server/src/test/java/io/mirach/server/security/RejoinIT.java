@@ -44,7 +44,7 @@ class RejoinIT {
     private InProcessCluster nodes;
 
     private static SecurityConfig stateDir(Path folder) {
-        return new SecurityConfig(Optional.of(folder), Optional.empty(), Optional.empty());
+        return new SecurityConfig(Optional.of(folder), Optional.empty(), Optional.empty(), false);
     }
 
     @Test

@@ -65,7 +65,7 @@ public final class SecurityReport {
             warnings.add(
                     0,
                     loopback
-                            ? "every program of this machine may do everything"
+                            ? "every program of this machine that the nodes admit may do everything"
                             : "whoever reaches a port may do everything; docs/upgrade.md says how to close the cluster");
             return new SecurityView(SecurityView.State.OPEN, warnings);
         }

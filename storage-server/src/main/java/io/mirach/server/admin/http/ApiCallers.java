@@ -22,15 +22,20 @@ import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.security.Logouts;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
+import io.mirach.tls.Neighbours;
 import io.mirach.tls.Token;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -61,6 +66,9 @@ public final class ApiCallers {
     private final Authenticator authenticator;
     private final String node;
     private final Places places;
+    // Connections whose user is known. Each look-up reads the kernel's whole table.
+    private final Set<Object> admitted =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
     private final Sessions sessions;
 
     public ApiCallers(Authenticator authenticator, Logouts logouts, String node, Places places) {
@@ -109,6 +117,7 @@ public final class ApiCallers {
     public void identify(Context request) throws IOException {
         Object connection = ApiConnectors.transportOf(request);
         Optional<String> localUser = ApiConnectors.localUser(connection);
+        requireNeighbour(connection);
         Caller caller =
                 localUser.isPresent() ? Caller.local(localUser.get(), node) : remote(request);
         if (caller.role() != Role.STRANGER) {
@@ -130,6 +139,24 @@ public final class ApiCallers {
         }
         if (!WAYS_IN.contains(request.path()) || !request.req().isSecure()) {
             require(request, Permission.LOCATE);
+        }
+    }
+
+    private void requireNeighbour(Object connection) throws IOException {
+        Neighbours neighbours = authenticator.neighbours();
+        if (neighbours != Neighbours.ALL
+                && !admitted.contains(connection)
+                && connection instanceof SocketChannel socket
+                && socket.getRemoteAddress() instanceof InetSocketAddress remote
+                && socket.getLocalAddress() instanceof InetSocketAddress local) {
+            if (!Scheduler.join(neighbours.admit(remote, local))) {
+                throw new MirachException(
+                                ErrorCode.FORBIDDEN,
+                                "of this machine's users, this node serves only root and its own user and group")
+                        .withRemedy(
+                                "run the command or browser as the user who started the cluster");
+            }
+            admitted.add(connection);
         }
     }
 

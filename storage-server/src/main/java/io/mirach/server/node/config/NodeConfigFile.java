@@ -97,6 +97,7 @@ public final class NodeConfigFile {
             List<String> endpoints,
             String stateDir,
             String auditSyslog,
+            Boolean refuseOtherUsers,
             BackupSettings.Transit transit,
             Limits limits) {}
 
@@ -169,7 +170,8 @@ public final class NodeConfigFile {
                         Optional.ofNullable(content.auditSyslog())
                                 .map(text -> address("audit-syslog", text)),
                         Optional.ofNullable(content.transit())
-                                .map(written -> written.keys("transit"))),
+                                .map(written -> written.keys("transit")),
+                        Boolean.TRUE.equals(content.refuseOtherUsers())),
                 classesOf(content, file));
     }
 

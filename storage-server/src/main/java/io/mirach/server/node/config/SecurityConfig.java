@@ -12,11 +12,15 @@ import java.util.Optional;
  * @param stateDir keeps its key, and has the admin socket; without it the node can only be open
  * @param auditSyslog a syslog daemon on this machine, by TCP
  * @param transit the key service that holds the master keys of encrypted projects
+ * @param refuseOtherUsers whether, of this machine, only root and its own user and group connect
  */
 public record SecurityConfig(
-        Optional<Path> stateDir, Optional<NodeAddress> auditSyslog, Optional<KeyWrapper> transit) {
+        Optional<Path> stateDir,
+        Optional<NodeAddress> auditSyslog,
+        Optional<KeyWrapper> transit,
+        boolean refuseOtherUsers) {
     public static final SecurityConfig NONE =
-            new SecurityConfig(Optional.empty(), Optional.empty(), Optional.empty());
+            new SecurityConfig(Optional.empty(), Optional.empty(), Optional.empty(), false);
 
     // The kernel's limit, less what Java keeps for itself.
     private static final int MAX_SOCKET_BYTES = 106;

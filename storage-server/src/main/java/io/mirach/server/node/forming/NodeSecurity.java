@@ -19,9 +19,11 @@ import io.mirach.server.security.Certificates;
 import io.mirach.server.security.Logouts;
 import io.mirach.server.security.RefusalLog;
 import io.mirach.server.time.ClusterClock;
+import io.mirach.serving.LocalPeers;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
+import io.mirach.tls.Neighbours;
 import io.mirach.tls.Pem;
 import io.mirach.tls.PrivateFiles;
 import io.mirach.tls.Visitor;
@@ -92,7 +94,8 @@ public record NodeSecurity(
                                 keyring.folder().isPresent()
                                         && (identity.isSecured() || identity.clusterId().isEmpty()),
                         refusals,
-                        clock::millis),
+                        clock::millis,
+                        config.security().refuseOtherUsers() ? ownUsers() : Neighbours.ALL),
                 refusals,
                 Stream.of(config.httpAddress(), config.nativeAddress())
                         .map(NodeAddress::host)
@@ -100,6 +103,13 @@ public record NodeSecurity(
                         .toList(),
                 clock,
                 new Logouts(keyring, identity::level, clock::millis));
+    }
+
+    /** Its two threads are daemons, and last as long as the process. */
+    private static Neighbours ownUsers() {
+        LocalPeers peers = new LocalPeers();
+        return (remote, local) ->
+                peers.ownerTrustingGroup(remote, local).thenApply(owner -> !owner.isOtherUser());
     }
 
     private static Keyring keyring(Path folder, NodeConfig config) {

@@ -152,7 +152,8 @@ class NodeIdentityTest {
                                         new SecurityConfig(
                                                 Optional.of(stateDir),
                                                 Optional.empty(),
-                                                Optional.empty()));
+                                                Optional.empty(),
+                                                false));
         List<DataDir> listed = new ArrayList<>(initialised(4).dataDirs());
         Path added = Files.createDirectory(folder.resolve("added"));
         DataDir prepared;
