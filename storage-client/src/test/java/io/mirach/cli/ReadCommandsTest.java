@@ -374,8 +374,7 @@ class ReadCommandsTest extends CliOnFakeServer {
     @Test
     void attachmentsThatExpiredEndOrMigrateAreTold() {
         server.on("GET /v1/hosts", List.of());
-        AttachmentView.MigrationView migration =
-                new AttachmentView.MigrationView("gw", "gw2", 42_000);
+        AttachmentView.MigrationView migration = new AttachmentView.MigrationView("gw", "gw2", 0);
         server.on(
                 "GET /v1/attachments",
                 List.of(
@@ -396,7 +395,7 @@ class ReadCommandsTest extends CliOnFakeServer {
                         db      rw    LIVE       gw2      h         7  2.0 s  in 9.0 s  -
                         web     rw    RELEASING  gw       h         7  2.0 s         -  -
                         web is taken from gateway gw: gateway gw2 took it over by force
-                        db is migrating from gateway gw to gw2: 42 s left
+                        db is migrating from gateway gw to gw2, which has not written yet
                         """);
     }
 
