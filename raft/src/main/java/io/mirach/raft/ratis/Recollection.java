@@ -27,6 +27,8 @@ final class Recollection {
 
     // Guarded by this.
     private boolean sure;
+    // Unlike sure, this can end: it may have waited alone, and the first peer may know better.
+    private boolean waited;
     private Optional<LogPosition> floor = Optional.empty();
     private long waitingSinceNanos;
     private long seenNanos;
@@ -59,13 +61,14 @@ final class Recollection {
             awakeFromNanos = nowNanos + STALL_NANOS;
         }
         seenNanos = Math.max(seenNanos, nowNanos);
+        sure |=
+                contact == Contact.LEADS
+                        || reachesFloor(last)
+                        || (contact != Contact.NONE && waited && !wentBack);
         if (contact != Contact.NONE || wentBack) {
             waitingSinceNanos = nowNanos;
         }
-        sure |=
-                contact == Contact.LEADS
-                        || admits(last)
-                        || nowNanos - waitingSinceNanos >= PATIENCE_NANOS;
+        waited = nowNanos - waitingSinceNanos >= PATIENCE_NANOS;
         if (contact == Contact.LAGS) {
             keptUpNanos = OptionalLong.empty();
         } else if (contact != Contact.NONE && sure && nowNanos - awakeFromNanos >= 0) {
@@ -89,7 +92,11 @@ final class Recollection {
 
     /** Whether it may vote for a candidate whose log ends there, itself included. */
     synchronized boolean admits(LogPosition last) {
-        return sure || floor.filter(needed -> NEWER.compare(last, needed) >= 0).isPresent();
+        return sure || waited || reachesFloor(last);
+    }
+
+    private boolean reachesFloor(LogPosition last) {
+        return floor.filter(needed -> NEWER.compare(last, needed) >= 0).isPresent();
     }
 
     synchronized boolean isSure() {

@@ -174,7 +174,7 @@ final class Recollections {
             doubted.remove(id);
             return;
         }
-        if (group.leader().isEmpty() && tends >= tellFrom) {
+        if (tends >= tellFrom && group.leader().isEmpty() && !replica.admits(group.lastEntry())) {
             tellFrom = tends + TENDS_PER_WARNING;
             LOG.warn(
                     counters.wentBack()

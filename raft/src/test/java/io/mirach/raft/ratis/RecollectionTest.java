@@ -56,6 +56,27 @@ class RecollectionTest {
     }
 
     @Test
+    void aMinuteAloneDoesNotHideWhatTheFirstPeerKnows() {
+        replica.heard(List.of(), 2);
+        pass(2 * PATIENCE_NANOS, Contact.NONE);
+        assertThat(replica.admits(OLD)).isTrue();
+
+        wentBack = true;
+        replica.heard(List.of(new Standing(OLD, false, 0, 0)), 2);
+        pass(2 * PATIENCE_NANOS, Contact.NONE);
+        assertThat(replica.admits(OLD)).isFalse();
+    }
+
+    @Test
+    void theWaitIsNotRepeatedOnceItHasEndedInAnElection() {
+        pass(PATIENCE_NANOS, Contact.NONE);
+        pass(SECOND, Contact.LAGS);
+        pass(SECOND, Contact.NONE);
+
+        assertThat(replica.admits(OLD)).isTrue();
+    }
+
+    @Test
     void aWitnessSparesTheWait() {
         replica.heard(List.of(new Standing(NEW, true, 0, 0)), 2);
 
