@@ -26,11 +26,7 @@ public final class CheckedCopy {
     /** The same with what {@code original} should have. */
     static void write(Path original, byte[] content) throws IOException {
         Path copy = path(original);
-        byte[] bytes =
-                ByteBuffer.allocate(Integer.BYTES + content.length)
-                        .putInt(checksum(content))
-                        .put(content)
-                        .array();
+        byte[] bytes = wrap(content);
         if (StoredFile.read(copy).filter(now -> Arrays.equals(now, bytes)).isPresent()) {
             DurableFiles.sync(original.toAbsolutePath().getParent());
         } else {
@@ -40,7 +36,18 @@ public final class CheckedCopy {
 
     /** What the copy holds; empty if there is none, or it is damaged. */
     static Optional<byte[]> read(Path original) throws IOException {
-        byte[] bytes = StoredFile.read(path(original)).orElse(new byte[0]);
+        return StoredFile.read(path(original)).flatMap(CheckedCopy::unwrap);
+    }
+
+    static byte[] wrap(byte[] content) {
+        return ByteBuffer.allocate(Integer.BYTES + content.length)
+                .putInt(checksum(content))
+                .put(content)
+                .array();
+    }
+
+    /** Empty if the checksum does not fit. */
+    static Optional<byte[]> unwrap(byte[] bytes) {
         if (bytes.length < Integer.BYTES) {
             return Optional.empty();
         }

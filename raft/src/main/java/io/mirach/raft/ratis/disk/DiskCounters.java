@@ -2,8 +2,8 @@ package io.mirach.raft.ratis.disk;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.mirach.raft.DurableFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A counter that rises while a host runs, and the highest that each of its peers has told. A host
  * tells only what it has stored. So if a peer knows a higher one, its disk has gone back in time.
- * Thread-safe, but for {@link #store}.
+ * The file has a CRC32C, and then a line for each host. Thread-safe, but for {@link #store}.
  */
 @NullMarked
 public final class DiskCounters {
@@ -27,23 +27,25 @@ public final class DiskCounters {
     // For this host itself, the highest that it has stored or that a peer knows.
     private final Map<UUID, Long> highest = new ConcurrentHashMap<>();
     private volatile long own;
+    // Until the counter rises again. A bad sector must not keep a sound group from electing.
+    private volatile boolean damaged;
 
     private DiskCounters(Path file, UUID self) {
         this.file = file;
         this.self = self;
     }
 
-    /** Blocks. What cannot be read counts as zero, which only makes this host more careful. */
+    /** Blocks. Without a file it is zero, as in a snapshot from before the first count. */
     public static DiskCounters open(Path file, UUID self) throws IOException {
         DiskCounters counters = new DiskCounters(file, self);
-        String text = new String(StoredFile.read(file).orElse(new byte[0]), US_ASCII);
-        try {
-            for (String line : text.lines().toList()) {
-                String[] words = line.split(" ", 2);
-                counters.heard(UUID.fromString(words[0]), Long.parseLong(words[words.length - 1]));
-            }
-        } catch (IllegalArgumentException e) {
-            LOG.warn("{} is damaged: {}", file, e.toString());
+        byte[] content = StoredFile.read(file).flatMap(CheckedCopy::unwrap).orElse(new byte[0]);
+        for (String line : new String(content, US_ASCII).lines().toList()) {
+            String[] words = line.split(" ", 2);
+            counters.heard(UUID.fromString(words[0]), Long.parseLong(words[1]));
+        }
+        if (content.length == 0 && !Files.notExists(file)) {
+            LOG.warn("{} is damaged, and will be written again", file);
+            counters.damaged = true;
         }
         counters.own = counters.of(self);
         return counters;
@@ -63,7 +65,7 @@ public final class DiskCounters {
     }
 
     public boolean wentBack() {
-        return of(self) > own;
+        return !damaged && of(self) > own;
     }
 
     /**
@@ -72,13 +74,17 @@ public final class DiskCounters {
      * @param rises false while this host may lack entries: rising would hide that it went back
      */
     public void store(boolean rises) throws IOException {
+        if (damaged && !rises) {
+            return;
+        }
         long next = rises ? of(self) + 1 : own;
         Map<UUID, Long> all = new HashMap<>(highest);
         all.put(self, next);
         StringBuilder text = new StringBuilder();
         all.forEach((host, counter) -> text.append(host).append(' ').append(counter).append('\n'));
-        DurableFiles.replace(file, text.toString().getBytes(US_ASCII));
+        StoredFile.replace(file, CheckedCopy.wrap(text.toString().getBytes(US_ASCII)));
         own = next;
         heard(self, next);
+        damaged = false;
     }
 }
