@@ -138,7 +138,11 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
             stores.close();
             throw e;
         }
-        host.keepCounters(() -> level.getAsInt() >= ClusterLevel.SAFE_DEFAULTS);
+        // The mount point of a disk that was pulled must stay empty, and so must its successor.
+        host.keepCounters(
+                () ->
+                        level.getAsInt() >= ClusterLevel.SAFE_DEFAULTS
+                                && NodeDir.idAt(path).equals(Optional.of(id)));
         // One that was opened is outvoted after the start, however soon.
         this.outvotedAtStart =
                 outvotedMap()
