@@ -26,6 +26,11 @@ import java.util.UUID;
  */
 public record Survivors(
         String self, Map<String, Remains> answers, Map<String, MirachException> silent) {
+    /** For a group that has a quorum, and may yet refuse to elect. */
+    public static final String IF_RESTORED =
+            "if it has no leader after a minute, stop the node whose log says 'gone back in time',"
+                    + " and retry";
+
     // As Raft compares logs.
     private static final Comparator<Remains.Copy> BY_LOG =
             Comparator.<Remains.Copy>comparingLong(copy -> copy.last().term())
@@ -93,7 +98,7 @@ public record Survivors(
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "the metadata group has a quorum, so nothing needs to be lost")
-                    .withRemedy("mirach status");
+                    .withRemedy("mirach status; " + IF_RESTORED);
         }
         silent.forEach(
                 (node, why) -> {

@@ -93,7 +93,8 @@ public final class RollCall {
                             ageMs,
                             "the metadata group has no leader, although a quorum of its nodes answers"
                                     + findings(nodes, ageMs),
-                            "retry in a few seconds; if it lasts, check the logs and disks of "
+                            (missing.isEmpty() ? "retry in a few seconds" : awaited(missing))
+                                    + "; if it lasts, check the logs and disks of "
                                     + String.join(", ", told.metaNodes())
                                     + ", and see docs/recovery.md");
         } else {
@@ -182,6 +183,13 @@ public final class RollCall {
                 + (ageMs < 0
                         ? ". No leader has answered since " + self + " started"
                         : ". A leader last answered " + ClockHealth.span(ageMs) + " ago");
+    }
+
+    private String awaited(List<NodeSummary> missing) {
+        return "bring back "
+                + names(missing)
+                + ": a member that has just started waits a minute for the others, and one that was"
+                + " restored from a snapshot waits without a limit";
     }
 
     /** This node may be the one that is cut off, and a recovery would then lose data needlessly. */

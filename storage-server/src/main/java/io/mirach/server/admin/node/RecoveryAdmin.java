@@ -24,6 +24,7 @@ import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.DoubtCommand;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.move.SlotMoves;
+import io.mirach.server.recovery.Survivors;
 import java.time.Clock;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -385,7 +386,7 @@ public final class RecoveryAdmin {
                                 + " of "
                                 + voters.size()
                                 + " replicas that vote are there, so nothing needs to be lost",
-                        "mirach pg ls; mirach status");
+                        "mirach pg ls; " + Survivors.IF_RESTORED);
             }
         }
         if (from.isPresent()

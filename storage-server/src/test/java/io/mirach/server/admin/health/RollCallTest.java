@@ -89,6 +89,7 @@ class RollCallTest {
         running = Set.of("b");
         nowMs += 1000;
         assertThat(look().outage().orElseThrow().detail()).contains("although a quorum");
+        assertThat(look().outage().orElseThrow().remedy()).contains("bring back c", "restored");
         assertThat(look().nodes().get(3).lastSeenMs()).isEqualTo(1000);
     }
 
