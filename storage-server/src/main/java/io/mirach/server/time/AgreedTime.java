@@ -24,7 +24,9 @@ public record AgreedTime(
         UNCONFIRMED,
         /** A majority has jumped; the time runs on from before that. */
         JUMPED,
-        /** As {@link #JUMPED}, but since the start: the nodes may really have been off so long. */
+        /**
+         * As {@link #JUMPED}, but since the start, so an outage of unknown length may lie between.
+         */
         RESUMED,
         /** The jump has lasted, so the time has followed it. It may yet be undone. */
         FOLLOWED

@@ -299,10 +299,16 @@ public final class ClusterClock extends Clock {
 
     /**
      * Returns the age of a jump that is news here. A node that has just started takes the others'
-     * word.
+     * word. If all have just started, a gap is most likely an outage, so dates and tokens follow
+     * the clocks at once.
      */
     private long noticed(long jumpMs, boolean first) {
         LOG.warn("most clocks have jumped by {} s; nothing expires for now", jumpMs / 1000);
+        if (first
+                && jumpMs > 0
+                && readings.values().stream().allMatch(heard -> heard.kept().isEmpty())) {
+            return FOLLOW_AFTER_MS;
+        }
         return first ? readings.values().stream().mapToLong(Heard::jumpAgeMs).max().orElse(0) : 0;
     }
 

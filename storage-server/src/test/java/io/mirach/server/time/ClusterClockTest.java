@@ -178,7 +178,10 @@ class ClusterClockTest {
         List<Snapshot> locked = lockedUntil(trueMs + 30 * DAY);
         for (int start = 0; start < 3; start++) {
             outage(ClusterClock.STORE_EVERY_MS, aheadMs);
-            all.forEach(node -> assertTime(node, State.RESUMED, 0));
+            for (Node node : all) {
+                assertTime(
+                        node, aheadMs > 0 ? State.FOLLOWED : State.RESUMED, Math.max(0, aheadMs));
+            }
             pass(DAY / 2);
             AgreedTime time = a.clock.time();
             assertThat(time.expires()).isFalse();
@@ -196,8 +199,9 @@ class ClusterClockTest {
 
         outage(7 * DAY, 0);
         assertThatThrownBy(a.clock.time()::requireFitToLock).isInstanceOf(MirachException.class);
-        pass(ClusterClock.FOLLOW_AFTER_MS);
-        assertTime(a, State.FOLLOWED, 0);
+        // A backup dated before the outage would be restored for a time whose data it does not
+        // have.
+        all.forEach(node -> assertTime(node, State.FOLLOWED, 0));
         pass(DAY);
         assertTime(a, State.AGREED, 0);
     }
