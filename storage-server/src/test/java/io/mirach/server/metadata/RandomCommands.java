@@ -118,7 +118,8 @@ final class RandomCommands {
                 return random.nextInt(3) == 0 ? JSON.nullNode() : value(arguments[0]);
             }
             if (generic.getRawType() == Map.class) {
-                return JSON.objectNode().set("1", value(arguments[1]));
+                String key = arguments[0] == UUID.class ? value(UUID.class).asText() : "1";
+                return JSON.objectNode().set(key, value(arguments[1]));
             }
             ArrayNode all = JSON.arrayNode();
             int size = random.nextInt(8) == 0 ? Slot.COUNT : random.nextInt(4);
