@@ -21,6 +21,7 @@ import io.mirach.server.admin.gateway.GatewayAdmin;
 import io.mirach.server.admin.gateway.HostAdmin;
 import io.mirach.server.admin.health.BackupHealth;
 import io.mirach.server.admin.health.EventRecorder;
+import io.mirach.server.admin.health.LostWrites;
 import io.mirach.server.admin.health.RecoveredCluster;
 import io.mirach.server.admin.health.SecurityReport;
 import io.mirach.server.admin.health.StatusAdmin;
@@ -120,7 +121,11 @@ public final class ClusterAdmin {
                         parts.connections()),
                 new ConcurrentHashMap<>(),
                 new RecentCounts(() -> TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime())),
-                new Dispatch(parts.meta(), parts.map(), parts.clock()),
+                new Dispatch(
+                        parts.meta(),
+                        parts.map(),
+                        parts.clock(),
+                        image -> new LostWrites(image, parts.observations()).placementGroups()),
                 new NewSlots(
                         parts.map()::image,
                         () -> parts.meta().state().moves().retirement(),

@@ -9,6 +9,7 @@ import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * Answers backup workers. The leader plans only when one asks, so no snapshot is taken that nobody
@@ -47,13 +49,22 @@ public final class Dispatch {
     private final MetaGroup meta;
     private final ClusterMap map;
     private final ClusterClock clock;
+    private final Function<ClusterImage, List<PlacementGroupId>> lostWrites;
     private final Workers workers =
             new Workers(() -> TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime()));
 
-    public Dispatch(MetaGroup meta, ClusterMap map, ClusterClock clock) {
+    /**
+     * @param lostWrites the groups that have lost acknowledged writes without a recovery
+     */
+    public Dispatch(
+            MetaGroup meta,
+            ClusterMap map,
+            ClusterClock clock,
+            Function<ClusterImage, List<PlacementGroupId>> lostWrites) {
         this.meta = meta;
         this.map = map;
         this.clock = clock;
+        this.lostWrites = lostWrites;
     }
 
     public Workers workers() {
@@ -67,7 +78,8 @@ public final class Dispatch {
                 state.backups(),
                 image,
                 clock.time(),
-                RecoveryHold.of(image, state.recovery(), state.moves()),
+                RecoveryHold.of(image, state.recovery(), state.moves())
+                        .with(lostWrites.apply(image)),
                 state.level().inForce());
     }
 

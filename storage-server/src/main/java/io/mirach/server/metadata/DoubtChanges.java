@@ -14,6 +14,7 @@ import io.mirach.server.metadata.backup.Acceptance;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -105,6 +106,26 @@ public final class DoubtChanges {
         } catch (MirachException e) {
             return MetaTransition.refuse(state, e.code(), e.getMessage(), e.remedy());
         }
+    }
+
+    static MetaTransition acceptLostWrites(
+            MetaState state, ClusterImage image, DoubtCommand.AcceptLostWrites order) {
+        Predicate<Volume> isHit =
+                volume ->
+                        volume.state() != Volume.State.DELETING
+                                && MoveChanges.isHit(state, volume, order.placementGroup());
+        ClusterImage next = RecoveryChanges.withoutDigests(image, isHit);
+        List<Volume> hit =
+                next.volumes().values().stream().filter(isHit).map(RecoveredHead::noted).toList();
+        if (hit.isEmpty()) {
+            return MetaTransition.unchanged(state);
+        }
+        BackupEdit edit = new BackupEdit(MetaTransition.to(state, ImageEdit.put(next, hit)).next());
+        hit.stream()
+                .map(Volume::id)
+                .sorted()
+                .forEach(id -> Acceptance.beginChains(edit, id, order.atMs(), order.seed()));
+        return edit.done(0);
     }
 
     /**

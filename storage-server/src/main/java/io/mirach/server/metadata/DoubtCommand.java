@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Doubt;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import java.util.List;
 import java.util.UUID;
@@ -61,6 +62,18 @@ public sealed interface DoubtCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return DoubtChanges.accept(state, image, this);
+        }
+    }
+
+    /**
+     * A person accepts that a group has lost writes without a recovery. Its volumes have no mark,
+     * but nothing builds on their earlier backups and snapshots any more.
+     */
+    record AcceptLostWrites(PlacementGroupId placementGroup, long atMs, UUID seed)
+            implements DoubtCommand {
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return DoubtChanges.acceptLostWrites(state, image, this);
         }
     }
 }

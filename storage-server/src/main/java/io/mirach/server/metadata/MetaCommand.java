@@ -150,6 +150,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = DoubtCommand.Mark.class, name = "mark-volumes"),
     @JsonSubTypes.Type(value = DoubtCommand.Repair.class, name = "repair-volume"),
     @JsonSubTypes.Type(value = DoubtCommand.Accept.class, name = "accept-volume"),
+    @JsonSubTypes.Type(value = DoubtCommand.AcceptLostWrites.class, name = "accept-lost-writes"),
     @JsonSubTypes.Type(value = TrustCommand.Secure.class, name = "secure"),
     @JsonSubTypes.Type(value = TrustCommand.SetClosed.class, name = "set-closed"),
     @JsonSubTypes.Type(value = TrustCommand.SetRecoveryKey.class, name = "set-recovery-key"),

@@ -31,6 +31,8 @@ public record RecoveryHold(
     public static final RecoveryHold NONE =
             new RecoveryHold(MetaGeneration.FIRST, Map.of(), Map.of());
 
+    private static final long UNORDERED = Long.MAX_VALUE;
+
     public RecoveryHold {
         recoveredAtMs = Map.copyOf(recoveredAtMs);
     }
@@ -57,10 +59,16 @@ public record RecoveryHold(
 
     /** Adds the groups without a leader: an outage may outlast retention, and end in a recovery. */
     public RecoveryHold withOutages(ClusterImage image, Set<PlacementGroupId> withLeader) {
+        return with(
+                image.placementGroups().keySet().stream()
+                        .filter(group -> !withLeader.contains(group))
+                        .toList());
+    }
+
+    /** Adds groups that nobody has recovered, with all that they hold. */
+    public RecoveryHold with(List<PlacementGroupId> groups) {
         Map<PlacementGroupId, Long> all = new HashMap<>(recoveredAtMs);
-        image.placementGroups().keySet().stream()
-                .filter(group -> !withLeader.contains(group))
-                .forEach(group -> all.put(group, Long.MAX_VALUE));
+        groups.forEach(group -> all.put(group, UNORDERED));
         return new RecoveryHold(generation, all, interrupted);
     }
 
@@ -115,10 +123,19 @@ public record RecoveryHold(
         }
         List<PlacementGroupId> groups =
                 recoveredSince(volume, volume.createdAtMs()).distinct().toList();
+        // 'all' means only the recovered groups.
+        Optional<PlacementGroupId> named =
+                groups.stream()
+                        .filter(
+                                group ->
+                                        groups.size() == 1
+                                                || recoveredAtMs.getOrDefault(group, 0L)
+                                                        == UNORDERED)
+                        .findFirst();
         if (!groups.isEmpty()) {
             commands.add(
                     "mirach pg recover "
-                            + (groups.size() == 1 ? "pg" + groups.get(0).value() : "all")
+                            + named.map(group -> "pg" + group.value()).orElse("all")
                             + " --discard-old");
         }
         return String.join("; ", commands);

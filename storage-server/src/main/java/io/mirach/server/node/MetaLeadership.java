@@ -2,6 +2,7 @@ package io.mirach.server.node;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.raft.RoleChange;
+import io.mirach.server.admin.health.LostWrites;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.SealTerms;
@@ -166,7 +167,9 @@ final class MetaLeadership implements Outlook {
             missedDeletions.tend(image, sight);
         }
         RecoveryHold hold = RecoveryHold.of(state);
-        agenda.keep(hold.withOutages(image, sight.leaders().keySet()));
+        agenda.keep(
+                hold.withOutages(image, sight.leaders().keySet())
+                        .with(new LostWrites(image, observations).placementGroups()));
         List<Step> steps = new ArrayList<>(PlacementDriver.plan(image, sight));
         steps.removeIf(
                 step ->

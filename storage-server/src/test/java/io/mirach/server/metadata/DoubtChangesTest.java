@@ -3,6 +3,8 @@ package io.mirach.server.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Doubt;
@@ -22,29 +24,38 @@ import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.backup.FollowerAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.admin.node.RecoveryAdmin;
 import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.backup.Dispatch;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.reconcile.VolumeOrders;
 import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
+import io.netty.buffer.ByteBuf;
 import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,11 +65,23 @@ class DoubtChangesTest {
     private static final PlacementGroupId GROUP = new PlacementGroupId(1);
 
     private final BackupSite site = new BackupSite(1);
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+    private final ClusterMap map = new ClusterMap(site.image(), thread);
+    private final MetaGroup meta =
+            new MetaGroup(() -> Optional.of(new DirectMetaLog(site.state, this::reached)), null);
+    private final ClusterClock clock =
+            AgreedClocks.following(() -> Instant.ofEpochMilli(site.nowMs));
+    private final NodeObservations seen = new NodeObservations(() -> 0, () -> 3);
     private final VolumeId db;
 
     DoubtChangesTest() {
         site.become(site.state.with(new ClusterLevel(ClusterLevel.NEWEST, ClusterLevel.NEWEST)));
         db = site.create("db");
+    }
+
+    @AfterEach
+    void close() {
+        thread.shutdownNow();
     }
 
     private void recover() {
@@ -235,6 +258,38 @@ class DoubtChangesTest {
     }
 
     @Test
+    void afterLostWritesNothingBuildsOnOlderBackupsOrSnapshots() {
+        long schedule = site.schedule(BackupSite.RULES, db);
+        site.backUp(schedule);
+        UUID old = site.backups().schedules().get(schedule).chains().get(0);
+        long snapshot = site.snapshots(db).get(0);
+        assertThat(site.attach(db)).isEqualTo(ErrorCode.OK);
+        UUID raftGroup = site.image().placementGroups().get(GROUP).raftGroupId();
+        var witness = new NodeHeartbeat.Outvoted(MetaFixtures.dir(1), raftGroup, "outvoted");
+        seen.heard(
+                heartbeat(List.of())
+                        .with(
+                                new NodeHeartbeat.Run(
+                                        1,
+                                        List.of(witness),
+                                        false,
+                                        List.of(),
+                                        OptionalInt.empty(),
+                                        Optional.empty())));
+
+        new RecoveryAdmin(leader(), seen, Clock.systemUTC(), UUID::randomUUID).discard(1);
+        for (int minute = 0; minute < 6; minute++) {
+            site.backUp(schedule);
+        }
+
+        assertThat(site.backups().chain(old).kept())
+                .extracting(Chain.Kept::number)
+                .containsExactly(1L);
+        assertThat(RecoveredHead.isAfter(site.volume(db), snapshot)).isTrue();
+        assertThat(writers(db)).as("the guest goes on").hasSize(1);
+    }
+
+    @Test
     void aStandbyIsClearedByItsWorkerAndNotByAPerson() {
         List<Backup> set = site.backUp(site.schedule(BackupSite.RULES, db));
         long standby = site.follow(true, set, Optional.empty()).id();
@@ -277,47 +332,45 @@ class DoubtChangesTest {
         site.fill(id, set);
         site.recoverMeta();
         site.log(new RecoveryCommand.StockTaken()).orThrow();
-        ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
-        try {
-            FollowerAdmin admin = admin(thread);
-            if (standby) {
-                admin.standbys().stopStandby(id);
-            } else {
-                admin.cancelRestore(copy.value());
-            }
-        } finally {
-            thread.shutdownNow();
+        if (standby) {
+            admin().standbys().stopStandby(id);
+        } else {
+            admin().cancelRestore(copy.value());
         }
 
         assertThat(site.backups().followerOf(copy)).isEmpty();
         assertThat(doubt(copy).map(Doubt::cause)).contains(Doubt.Cause.HALF_RESTORED);
     }
 
-    private FollowerAdmin admin(ScheduledExecutorService thread) {
-        AtomicReference<DirectMetaLog> log = new AtomicReference<>();
-        MetaGroup meta = new MetaGroup(() -> Optional.of(log.get()), null);
+    private NodeHeartbeat heartbeat(List<NodeHeartbeat.ReplicaReport> replicas) {
+        return TestRecords.heartbeat(
+                site.image().nodes().get("node-1"), List.of(), replicas, List.of());
+    }
+
+    private MetaLeader leader() {
         meta.reached(site.state, 0);
-        log.set(
-                new DirectMetaLog(
-                        site.state,
-                        state -> {
-                            meta.reached(state, 0);
-                            site.become(state);
-                        }));
-        ClusterMap map = new ClusterMap(site.image(), thread);
-        ClusterClock clock = AgreedClocks.following(() -> Instant.ofEpochMilli(site.nowMs));
-        MetaLeader leader =
-                new MetaLeader(
-                                map,
-                                meta,
-                                new NodeObservations(() -> 0, () -> 3),
-                                null,
-                                null,
-                                clock,
-                                null)
-                        .as(Caller.anyone(""), "POST");
+        map.publish(site.image());
+        NodeConnections obeying =
+                new NodeConnections(null, TransportConfig.DEFAULT, "", Optional::empty) {
+                    @Override
+                    public CompletableFuture<ByteBuf> request(
+                            String address, Opcode opcode, ByteBuf body, Duration timeout) {
+                        return CompletableFuture.completedFuture(body);
+                    }
+                };
+        return new MetaLeader(map, meta, seen, null, null, clock, obeying)
+                .as(Caller.anyone(""), "POST");
+    }
+
+    private void reached(MetaState state) {
+        site.become(state);
+        meta.reached(site.state, 0);
+        map.publish(site.image());
+    }
+
+    private FollowerAdmin admin() {
         return new FollowerAdmin(
-                new BackupDesk(leader, new Dispatch(meta, map, clock)),
+                new BackupDesk(leader(), new Dispatch(meta, map, clock, image -> List.of())),
                 pool -> MetaFixtures.slots(),
                 project -> Optional.empty());
     }

@@ -36,7 +36,8 @@ class FrozenVerificationTest {
                 new Dispatch(
                         meta,
                         new ClusterMap(site.image(), loops.next()),
-                        AgreedClocks.following(() -> Instant.ofEpochMilli(site.nowMs)));
+                        AgreedClocks.following(() -> Instant.ofEpochMilli(site.nowMs)),
+                        image -> List.of());
         dispatch.heard(new WorkRequest("worker", List.of()));
         return dispatch.jobs("worker").join().stream()
                 .map(WorkView.Given::job)

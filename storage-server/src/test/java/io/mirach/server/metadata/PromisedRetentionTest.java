@@ -205,7 +205,8 @@ class PromisedRetentionTest {
         MetaLeader leader =
                 new MetaLeader(map, meta, observations, null, null, clock, null)
                         .as(Caller.anyone(""), "DELETE");
-        return new ChainAdmin(new BackupDesk(leader, new Dispatch(meta, map, clock)));
+        return new ChainAdmin(
+                new BackupDesk(leader, new Dispatch(meta, map, clock, image -> List.of())));
     }
 
     @ParameterizedTest

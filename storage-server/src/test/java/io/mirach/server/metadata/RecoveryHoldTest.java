@@ -57,6 +57,7 @@ class RecoveryHoldTest {
     private final BackupSite site = new BackupSite(1);
     private final VolumeId db = site.create("db");
     private final VolumeAgenda agenda = new VolumeAgenda();
+    private List<PlacementGroupId> lostWrites = List.of();
 
     /** A leader with a copy of the site's state. */
     private final class Leader {
@@ -74,7 +75,7 @@ class RecoveryHoldTest {
             meta.reached(site.state, 0);
             ClusterMap map = new ClusterMap(site.image(), thread);
             ClusterClock clock = AgreedClocks.following(() -> Instant.ofEpochMilli(site.nowMs));
-            dispatch = new Dispatch(meta, map, clock);
+            dispatch = new Dispatch(meta, map, clock, image -> lostWrites);
             MetaLeader leader = new MetaLeader(map, meta, null, null, null, clock, null);
             desk = new BackupDesk(leader.as(caller, "GET"), dispatch);
             admin = new ChainAdmin(desk);
@@ -210,6 +211,26 @@ class RecoveryHoldTest {
 
         end(kind);
         assertThat(plan(hold())).hasExactlyElementsOfTypes(VolumeStep.PurgeVolume.class);
+    }
+
+    @Test
+    void backupsPauseWhileAGroupReportsLostWrites() {
+        long schedule = site.schedule(BackupSite.RULES, db);
+        site.backUp(schedule);
+        site.nowMs += 60 * MINUTE;
+        assertThat(new Leader().begins(schedule)).isTrue();
+
+        lostWrites = List.of(GROUP);
+
+        Leader leader = new Leader();
+        assertThat(leader.begins(schedule)).isFalse();
+        assertThat(
+                        leader.dispatch
+                                .plan()
+                                .pause(site.backups().schedules().get(schedule))
+                                .orElseThrow()
+                                .remedy())
+                .endsWith("mirach pg recover pg1 --discard-old");
     }
 
     @Test

@@ -92,7 +92,8 @@ class StandbyOpeningTest {
         MetaLeader leader =
                 new MetaLeader(map, meta, observations, null, null, clock, null)
                         .as(Caller.anyone(""), "POST");
-        BackupDesk desk = new BackupDesk(leader, new Dispatch(meta, map, clock));
+        BackupDesk desk =
+                new BackupDesk(leader, new Dispatch(meta, map, clock, image -> List.of()));
         return new FollowerAdmin(desk, pool -> MetaFixtures.slots(), project -> Optional.empty())
                 .standbys();
     }

@@ -55,6 +55,7 @@ final class Commands {
                     remove-export backups guarded set-closed invite redeem add-client rotate-ca
                     share-sealing-key seal-secrets add-sealed-alert
                     certified ordered noted audit-delivered set-strict-reads repair-volume stock-taken
+                    accept-lost-writes
                     """);
 
     private static final Pattern NAME = Pattern.compile("\"command\":\"([^\"]+)\"");

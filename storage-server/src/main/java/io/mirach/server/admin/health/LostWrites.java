@@ -63,6 +63,11 @@ public final class LostWrites {
         return witnesses.stream().map(Witness::pg).collect(Collectors.toSet());
     }
 
+    /** Those without the meta group. */
+    public List<PlacementGroupId> placementGroups() {
+        return groups().stream().filter(pg -> pg != 0).map(PlacementGroupId::new).toList();
+    }
+
     /**
      * Whether a volume may lack what a group has lost: also through a move, be it interrupted by
      * now.

@@ -218,8 +218,18 @@ public final class RecoveryAdmin {
     }
 
     public void discard(int pg) {
-        if (new LostWrites(leader.readyImage(), seen).discard(pg, leader)
-                && (pg == 0 || leader.requireGroup(pg).recovery().isEmpty())) {
+        LostWrites lost = new LostWrites(leader.readyImage(), seen);
+        // First, since the hold ends with the witnesses.
+        if (leader.level().inForce() >= ClusterLevel.SAFE_DEFAULTS) {
+            lost.placementGroups().stream()
+                    .filter(group -> group.value() == pg)
+                    .forEach(
+                            group ->
+                                    leader.change(
+                                            new DoubtCommand.AcceptLostWrites(
+                                                    group, clock.millis(), ids.get())));
+        }
+        if (lost.discard(pg, leader) && (pg == 0 || leader.requireGroup(pg).recovery().isEmpty())) {
             return;
         }
         PlacementGroup group = leader.requireGroup(pg);

@@ -16,12 +16,17 @@ public final class Acceptance {
     public static void byPerson(Edit edit, Volume volume, long atMs, UUID seed) {
         if (hasDoubtfulContent(volume)) {
             Holds.requireNoFollower(edit.backups(), volume);
-            for (Schedule schedule : edit.backups().schedulesOf(volume.id())) {
-                beginAnew(edit, schedule, atMs, seed);
-            }
+            beginChains(edit, volume.id(), atMs, seed);
         }
         // It may be a deleted volume whose snapshots outlive it.
         edit.put(Doubt.cleared(edit.image().volumes().find(volume.id()).orElseThrow()));
+    }
+
+    /** Continues a volume's backups in new chains. */
+    public static void beginChains(Edit edit, VolumeId volume, long atMs, UUID seed) {
+        for (Schedule schedule : edit.backups().schedulesOf(volume)) {
+            beginAnew(edit, schedule, atMs, seed);
+        }
     }
 
     /**

@@ -138,7 +138,7 @@ class FailBackTest {
                 new MetaLeader(map, meta, observations, null, null, clock, null)
                         .as(Caller.anyone(""), "POST");
         return new FollowerAdmin(
-                new BackupDesk(leader, new Dispatch(meta, map, clock)),
+                new BackupDesk(leader, new Dispatch(meta, map, clock, image -> List.of())),
                 pool -> MetaFixtures.slots(),
                 project -> Optional.empty());
     }

@@ -129,7 +129,7 @@ final class Site {
         leader =
                 new MetaLeader(map, meta, observations, null, null, clock, null)
                         .as(Caller.anyone("operator"), "");
-        desk = new BackupDesk(leader, new Dispatch(meta, map, clock));
+        desk = new BackupDesk(leader, new Dispatch(meta, map, clock, image -> List.of()));
     }
 
     private void tell(Backups before) {
