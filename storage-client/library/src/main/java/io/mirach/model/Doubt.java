@@ -23,7 +23,7 @@ public record Doubt(
     /** Why a volume is marked; the mildest first. */
     public enum Cause {
         /** Its content is sound. */
-        ONE_REPLICA("was created while a recovered placement group had a single replica"),
+        ONE_REPLICA("was opened while a recovered placement group had a single replica"),
         CLUSTER_RECOVERED("may have lost changes in 'cluster recover'"),
         PG_RECOVERED("may have lost writes in 'pg recover'"),
         HALF_RESTORED("may hold a partially applied backup"),

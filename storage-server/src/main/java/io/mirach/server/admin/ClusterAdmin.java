@@ -56,7 +56,6 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.HeartbeatReply;
-import io.mirach.server.cluster.observation.LoneReplicas;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.history.Recorder;
 import io.mirach.server.keys.KeyService;
@@ -278,7 +277,7 @@ public final class ClusterAdmin {
     }
 
     DoubtAdmin doubtAdmin() {
-        return new DoubtAdmin(leader, new LoneReplicas(parts.observations()), parts.clock());
+        return new DoubtAdmin(leader, parts.clock());
     }
 
     EncryptionAdmin encryptionAdmin() {

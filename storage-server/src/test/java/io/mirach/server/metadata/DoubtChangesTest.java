@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.admin.backup.PromoteRequest;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Attachment;
@@ -27,6 +28,9 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
+import io.mirach.raft.LogPosition;
+import io.mirach.raft.Members;
+import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.TestRecords;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.backup.FollowerAdmin;
@@ -51,6 +55,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -306,6 +311,39 @@ class DoubtChangesTest {
         assertThat(doubt(copy)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aRepairedStandbyOpensForWritesOnlyWithASecondReplica(int voters) {
+        List<Backup> set = site.backUp(site.schedule(BackupSite.RULES, db));
+        long standby = site.follow(true, set, Optional.empty()).id();
+        VolumeId copy = site.backups().follower(standby).volumes().get(0);
+        recover();
+        site.apply(standby, set);
+        LogPosition at = new LogPosition(1, 1);
+        List<UUID> dirs = List.of(MetaFixtures.dir(1), MetaFixtures.dir(2)).subList(0, voters);
+        var status =
+                new ReplicaStatus(
+                        site.image().placementGroups().get(GROUP).raftGroupId(),
+                        ReplicaStatus.Role.LEADER,
+                        1,
+                        Optional.of(dirs.get(0)),
+                        at,
+                        at,
+                        1,
+                        0,
+                        0,
+                        List.of(),
+                        new Members(Set.copyOf(dirs), Set.of(), false),
+                        0);
+        seen.heard(heartbeat(List.of(NodeHeartbeat.ReplicaReport.of(dirs.get(0), status))));
+
+        admin().standbys().promote(standby, new PromoteRequest(true, false));
+
+        assertThat(site.backups().followerOf(copy)).isEmpty();
+        assertThat(doubt(copy).map(Doubt::cause))
+                .isEqualTo(Optional.of(Doubt.Cause.ONE_REPLICA).filter(any -> voters == 1));
+    }
+
     @Test
     void aStandbyThatIsStoppedBeforeItsRepairKeepsItsMark() {
         List<Backup> set = site.backUp(site.schedule(BackupSite.RULES, db));
@@ -364,6 +402,7 @@ class DoubtChangesTest {
 
     private void reached(MetaState state) {
         site.become(state);
+        site.settle();
         meta.reached(site.state, 0);
         map.publish(site.image());
     }

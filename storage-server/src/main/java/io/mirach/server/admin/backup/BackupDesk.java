@@ -13,6 +13,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.Doubt;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
@@ -225,11 +226,15 @@ public final class BackupDesk {
 
     /** Before a follower is stopped: a suspended one's volumes then open as they are. */
     void markIfSuspended(Follower follower) {
+        if (follower.phase() == Follower.Phase.SUSPENDED) {
+            mark(follower.volumes(), Doubt.Cause.HALF_RESTORED);
+        }
+    }
+
+    void mark(List<VolumeId> volumes, Doubt.Cause cause) {
         // A dry run would end here, before the change that it is about.
-        if (follower.phase() == Follower.Phase.SUSPENDED
-                && leader.level().inForce() >= ClusterLevel.SAFE_DEFAULTS
-                && !leader.isDryRun()) {
-            leader.change(new DoubtCommand.Mark(follower.volumes(), Doubt.Cause.HALF_RESTORED));
+        if (leader.level().inForce() >= ClusterLevel.SAFE_DEFAULTS && !leader.isDryRun()) {
+            leader.change(new DoubtCommand.Mark(volumes, cause));
         }
     }
 

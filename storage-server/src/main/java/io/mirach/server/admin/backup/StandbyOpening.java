@@ -4,9 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.Doubt;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -75,6 +77,7 @@ final class StandbyOpening {
         // Asked first, since the level may rise while the volumes open.
         boolean tracked = canTrack(desk);
         track(desk, standby);
+        markIfOnOneDisk();
         desk.change(ending);
         desk.leader().settled(image -> !waits(), OPEN_MS);
         if (waits()) {
@@ -94,6 +97,21 @@ final class StandbyOpening {
             standby.members().stream()
                     .filter(member -> member.content().checked())
                     .forEach(this::putTagsBack);
+        }
+    }
+
+    /** A worker's check has ended their doubt, but has not added a replica. */
+    private void markIfOnOneDisk() {
+        List<VolumeId> alone =
+                standby.volumes().stream()
+                        .flatMap(id -> before.volumes().find(id).stream())
+                        .filter(
+                                volume ->
+                                        desk.leader().loneReplicas().areSeenToHold(before, volume))
+                        .map(Volume::id)
+                        .toList();
+        if (!alone.isEmpty()) {
+            desk.mark(alone, Doubt.Cause.ONE_REPLICA);
         }
     }
 

@@ -21,6 +21,7 @@ import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.Secrets;
 import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.observation.LoneReplicas;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.AboutVolume;
@@ -276,6 +277,10 @@ public final class MetaLeader {
     /** As far as heartbeats show. */
     public boolean hasLeader(UUID raftGroupId) {
         return observations.leader(raftGroupId).isPresent();
+    }
+
+    public LoneReplicas loneReplicas() {
+        return new LoneReplicas(observations);
     }
 
     public ClusterReports reports(ClusterImage image) {

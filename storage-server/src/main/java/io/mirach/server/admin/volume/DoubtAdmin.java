@@ -8,7 +8,6 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.leader.MetaLeader;
-import io.mirach.server.cluster.observation.LoneReplicas;
 import io.mirach.server.metadata.DoubtCommand;
 import java.time.Clock;
 import java.util.Optional;
@@ -16,12 +15,10 @@ import java.util.Optional;
 /** Lets a person accept a doubtful volume; for the meta leader. Blocks. Thread-safe. */
 public final class DoubtAdmin {
     private final MetaLeader leader;
-    private final LoneReplicas loneReplicas;
     private final Clock clock;
 
-    public DoubtAdmin(MetaLeader leader, LoneReplicas loneReplicas, Clock clock) {
+    public DoubtAdmin(MetaLeader leader, Clock clock) {
         this.leader = leader;
-        this.loneReplicas = loneReplicas;
         this.clock = clock;
     }
 
@@ -34,7 +31,7 @@ public final class DoubtAdmin {
         if (doubt.isEmpty()) {
             return;
         }
-        if (!request.force() && loneReplicas.hold(leader.wholeImage(), volume)) {
+        if (!request.force() && leader.loneReplicas().hold(leader.wholeImage(), volume)) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "a recovered placement group of volume "
