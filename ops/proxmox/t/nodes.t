@@ -62,7 +62,9 @@ sub outcome ($method, %how) {
     %how = (online => 1, quorate => 1, gateway => 'UP', connected => 1, guest => '', machine => 'PVE2.example.org', %how);
     my $name = $how{name} // 'vm-100-disk-0';
     remove_tree($pve);
-    put("$pve/.members", encode_json({ cluster => { quorate => $how{quorate} }, nodelist => { pve2 => { online => $how{online} } } }));
+    my %members = (nodename => 'pve1', cluster => { quorate => $how{quorate} }, nodelist => { pve2 => { online => $how{online} } });
+    put("$pve/.members", encode_json(\%members));
+    put("$pve/nodes/pve1/qemu-server/101.conf", "$how{own}\nscsi0: s:$name,size=1G\n") if defined $how{own};
     put("$pve/nodes/pve2/qemu-server/100.conf", "$how{guest}\nscsi0: s:$name,size=1G\n") if defined $how{guest};
     put("$root/$_", $how{$_} // '') for qw(calls refusal);
     ($gateway, @changes) = $how{gateway};
@@ -87,6 +89,13 @@ is outcome('activate_volume', $_->@[2 .. $#$_]), $_->[1], $_->[0] for (
     ['unless the disk is for several', '--shared', tags => { 'pve-shared' => '' }, modes => ['SHARED']],
     ['or a template', '--shared', name => 'base-100-disk-0', modes => ['SHARED']],
     ['a leftover lasts until the first write', '--migrate', guest => undef],
+    ['but ends before a guest of this node starts', 'fence --migrate', guest => undef, own => ''],
+    ['as do shared ones', 'fence fence --migrate', guest => undef, own => '', modes => [('SHARED') x 2]],
+    ['unless this node has no quorum', '--migrate', guest => undef, own => '', quorate => 0],
+    ['or the disk is for several', '--shared', guest => undef, own => '', tags => { 'pve-shared' => '' }, modes => ['SHARED']],
+    ["a migration's destination is no leftover", '--migrate', guest => undef, own => 'lock: migrate'],
+    ['nor is a node with another guest', 'refused', own => ''],
+    ['nor a host that is no node', 'refused', machine => 'other', own => ''],
     ['a dead node is fenced', 'fence --migrate', online => 0, gateway => 'DOWN'],
     ['so is one whose guest was recovered', 'fence --migrate', online => 0, guest => undef],
     ['but not without quorum', 'refused', online => 0, gateway => 'DOWN', quorate => 0],

@@ -12,7 +12,7 @@ use List::Util qw(all any first max min);
 use Time::HiRes qw(sleep time);
 
 use PVE::Storage::Custom::Mirach::Api qw($PATIENCE_SECONDS $ROOT abortable call first_line mirach set_link);
-use PVE::Storage::Custom::Mirach::Cluster qw(cluster_id lasting_cluster_id node_of used_disks);
+use PVE::Storage::Custom::Mirach::Cluster qw(cluster_id has_settled_guest lasting_cluster_id node_of used_disks);
 use PVE::Storage::Custom::Mirach::Streams qw(volume_export volume_import);
 
 use parent qw(PVE::Storage::Plugin);
@@ -155,9 +155,13 @@ my sub as_of ($volume) {
     return "revision=$revision";
 }
 
+# Nobody writes to a template.
+my sub is_for_several ($volume, $volname) { return $volname =~ /\Abase-/ || exists $volume->{labels}{tags}{'pve-shared'} }
+
 # The mappings of other hosts. One is `kept` if a guest there has this disk and is not migrating, or if the host is no node.
 # One is `dead` only if Proxmox lists its node as offline, since a gateway is also silent while it restarts. With `idle` it
 # also is if no guest there has the disk, and the host is known not to be connected: a node's mappings outlive its reboot.
+# With `leftovers` all are, if only a guest of this node has the disk. Mirach would take one for a migration's source.
 my sub other_hosts ($scfg, $volume, %also) {
     my @others = grep { $_->{host} ne own_host() } $volume->{hosts}->@* or return;
     my %down = map { $_->{name} => $_->{state} eq 'DOWN' } call($scfg, GET => 'gateways')->@*;
@@ -169,7 +173,11 @@ my sub other_hosts ($scfg, $volume, %also) {
         my $lost = $node && $node->{offline} && (!$has_guest || all { $down{ $_->{gateway} } } @paths);
         $other->{dead} = $lost || $also{idle} && !$has_guest && all { $_->{state} && !$_->{connected} } @paths;
         $other->{kept} = !$node || $has_guest && !$migrates;
+        $other->{needed} = !$node || $has_guest;
     }
+    return @others if !$also{leftovers} || any { $_->{needed} } @others;
+    my $volname = volname_of($storeid, $volume);
+    if (!is_for_several($volume, $volname) && has_settled_guest("$storeid:$volname")) { $_->{dead} = 1 for @others }
     return @others;
 }
 
@@ -366,12 +374,12 @@ my sub unique_name ($disk) {
     return "$folder/" . ($number // die "udev has made no link in $folder for $disk\n");
 }
 
-# A disk has one writer. Another node that has it, as a migration's source or as a leftover, loses it at the first write here.
-my sub map_disk ($scfg, $volume, $is_template) {
+# A disk has one writer. Another node that still has it, as a migration's source does, loses it at the first write here.
+my sub map_disk ($scfg, $volume, $volname) {
     my $name = ($volume->{name} =~ /\A([a-z0-9][a-z0-9._-]*)\z/)[0];
-    # Nobody writes to a template. Two shared hosts are from before level 7, and stay so until one is left.
+    # Two shared hosts are from before level 7, and stay so until one is left.
     my $shared = grep { $_->{mode} eq 'SHARED' } $volume->{hosts}->@*;
-    if (!$is_template && $shared < 2 && !exists $volume->{labels}{tags}{'pve-shared'}) {
+    if ($shared < 2 && !is_for_several($volume, $volname)) {
         for my $other (is_mapped_here($volume) ? () : grep { $_->{kept} } other_hosts($scfg, $volume)) {
             die still_mapped($name, $other) =~ s/\n/, or see docs\/proxmox.md to share it\n/r;
         }
@@ -385,7 +393,8 @@ my sub map_disk ($scfg, $volume, $is_template) {
 
 sub activate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
     my $link = $class->path($scfg, $volname, $storeid, $snapname);
-    my $found = fence_dead_hosts($scfg, volume_path($storeid, $volname)) or die "the disk $volname does not exist\n";
+    my $found = fence_dead_hosts($scfg, volume_path($storeid, $volname), leftovers => !$snapname)
+        or die "the disk $volname does not exist\n";
     my $volume = volume_name($storeid, $volname);
     if ($snapname) {
         # A host gets its NQN at its first mapping.
@@ -396,7 +405,7 @@ sub activate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
     open my $mark, '>', mark_of($volume) or die "cannot mark the disk of $volname: $!\n";
     my $printed = $snapname
         ? mirach($scfg, 'map', disk_name($storeid, $volname, $snapname))
-        : map_disk($scfg, $found, scalar $volname =~ /\Abase-/);
+        : map_disk($scfg, $found, $volname);
     my ($disk) = $printed =~ m{^(/dev/disk/by-id/\S+)$}m or die "udev has made no link for the disk of $volname\n";
     set_link($link, unique_name("$ROOT$disk")) or die "cannot make $link: $!\n";
     return 1;

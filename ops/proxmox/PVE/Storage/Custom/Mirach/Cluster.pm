@@ -9,7 +9,7 @@ use Exporter qw(import);
 use JSON::PP qw(decode_json);
 use List::Util qw(first);
 
-our @EXPORT_OK = qw(cluster_id lasting_cluster_id node_of used_disks);
+our @EXPORT_OK = qw(cluster_id has_settled_guest lasting_cluster_id node_of used_disks);
 
 # Where it is mounted, for tests.
 our $FOLDER = '/etc/pve';
@@ -48,6 +48,12 @@ sub used_disks ($node = '*') {
         }
     }
     return \%migrates;
+}
+
+# Whether a guest of this node has that disk, and is not migrating. Without quorum, it may have moved since.
+sub has_settled_guest ($disk) {
+    my $members = members();
+    return $members->{cluster}{quorate} && $members->{nodename} && !(used_disks($members->{nodename})->{$disk} // 1);
 }
 
 # The node that has this host mapping: its name, and whether it is offline. Nothing for a host of any other kind.
