@@ -48,6 +48,8 @@ public final class VolumeConnection implements AutoCloseable {
     private final List<OpenSnapshot> beside = new ArrayList<>();
     // Also set by the map's thread, since the group may be gone again at the end.
     private volatile Optional<String> recovered = Optional.empty();
+    // Likewise.
+    private volatile Optional<Attachment> writer = Optional.empty();
 
     private interface Opening<V extends VolumeIo> {
         CompletableFuture<V> by(MirachClient client);
@@ -66,6 +68,7 @@ public final class VolumeConnection implements AutoCloseable {
             volume = opened;
             atStart = client.image();
             client.onImage(this::noteRecovery);
+            client.onImage(this::noteWriter);
             giveBack = () -> closing.apply(opened);
         } catch (MirachException e) {
             close(connecting);
@@ -158,23 +161,24 @@ public final class VolumeConnection implements AutoCloseable {
     }
 
     /**
-     * Fails with VOLUME_IN_USE beside a shared writer. One that comes later ends this attachment
-     * before it can write.
+     * Fails with VOLUME_IN_USE if a shared writer is there, or was seen since this attached. From
+     * level 7 on, one that comes later also ends this attachment before it can write.
      */
     void requireNoWriter() throws InterruptedException {
-        Optional<Attachment> writer =
-                get(client.newestImage(MapScope.ofIds(Set.of(chosen.id()))))
-                        .accessTo(chosen.id())
-                        .attachments()
-                        .stream()
-                        .filter(other -> other.mode().writes())
-                        .findFirst();
+        noteWriter(get(client.newestImage(MapScope.ofIds(Set.of(chosen.id())))));
         if (writer.isPresent()) {
             throw new MirachException(
                     ErrorCode.VOLUME_IN_USE,
                     "volume %s is attached shared at gateway %s on %s"
                             .formatted(chosen.name(), writer.get().gateway(), writer.get().host()));
         }
+    }
+
+    private void noteWriter(ClusterImage now) {
+        now.accessTo(chosen.id()).attachments().stream()
+                .filter(other -> other.mode().writes())
+                .findFirst()
+                .ifPresent(found -> writer = Optional.of(found));
     }
 
     /** Opens a snapshot beside it, until this is closed. */

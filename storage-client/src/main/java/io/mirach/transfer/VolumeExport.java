@@ -151,6 +151,8 @@ public final class VolumeExport {
         }
         if (snapshot.isPresent()) {
             connection.requireNoRecovery();
+        } else {
+            connection.requireNoWriter();
         }
         String remark = target.finish(chosen == ImageFormat.RAW ? sizeBytes : 0);
         return "exported " + name + " to " + file + ", " + WrittenSize.format(sizeBytes) + remark;

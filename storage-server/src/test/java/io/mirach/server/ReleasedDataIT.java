@@ -15,13 +15,16 @@ import io.mirach.backup.key.KeyWrapper;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
+import io.mirach.client.MirachClient;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.Attachment;
 import io.mirach.model.Reservations;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeOption;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.node.config.SecurityConfig;
+import io.mirach.transfer.VolumeExport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -95,6 +98,9 @@ class ReleasedDataIT {
             assertRead("db@second");
             if (level == 3) {
                 assertTheRaiseSealsTheCa();
+            }
+            if (level == 5) {
+                assertAnExportNoticesALaterWriter(cluster);
             }
             assertThat(cluster.failures).isEmpty();
         }
@@ -219,6 +225,20 @@ class ReleasedDataIT {
                 .containsExactly(HOSTS + "secret");
         assertThat(mirach("backup", "policy", "ls")).contains("tag backup=gold", "every 1d for 7d");
         assertThat(mirach("events", "--until", end.toString())).contains("NODE_RESTARTED");
+    }
+
+    /** Below level 7 that writer does not fence it. */
+    private void assertAnExportNoticesALaterWriter(InProcessCluster cluster) throws Exception {
+        MirachClient guest = cluster.client("guest");
+        var order =
+                new VolumeExport.Order(
+                        "copy", path("torn.raw"), Optional.empty(), Optional.empty(), false, false);
+        var writer = new Onlooker(() -> guest.attach("copy", Attachment.Mode.SHARED).join());
+        assertThatThrownBy(() -> new VolumeExport(order, cluster::admin, writer).run(false))
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.VOLUME_IN_USE));
+        assertThat(folder.resolve("torn.raw")).doesNotExist();
     }
 
     private void assertWhatLevelSixAdded(AdminClient admin) {

@@ -159,7 +159,7 @@ public record VolumeAccess(
         return exports.stream().filter(e -> e.gateway().equals(gateway)).findFirst();
     }
 
-    /** Whether these two gateways may write to the volume together for a while. */
+    /** Whether these two gateways are the sides of a live migration. */
     public boolean migratesBetween(String one, String other) {
         return migration.filter(m -> m.joins(one, other)).isPresent();
     }

@@ -30,7 +30,7 @@ final class TakeOver implements Fault {
     static Fault byMigration() {
         return new TakeOver(
                 "migrate",
-                "two clients write for a while, then one alone; the other keeps sending",
+                "two clients hold the volume, then one alone; the other keeps sending",
                 Holders::migrate);
     }
 
