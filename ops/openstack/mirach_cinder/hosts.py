@@ -71,6 +71,7 @@ class HostOrders:
         nqn = connector["nqn"]
         if reserved:
             self._end_abandoned(volume)
+            self._end_leftovers(volume, nqn)
         present = _connectors_of(volume, nqn)
         for other in present:
             if other.get("host") != connector["host"]:
@@ -103,6 +104,13 @@ class HostOrders:
                 self._withdraw(volume, nqn)
             # Else it would keep the order when the host's other instances leave.
             attachment.destroy()
+
+    def _end_leftovers(self, volume: objects.Volume, nqn: str) -> None:
+        """Mirach would take an order that a crash has left for a migration's source."""
+        for order in [] if volume.multiattach else self._orders(volume):
+            # An instance may be running without an attachment, if an operator has reset the volume's state.
+            if order["host"] != nqn and all(path["state"] and not path["connected"] for path in order["paths"]):
+                self._settle(volume, order["host"])
 
     def _order(self, volume: objects.Volume, connector: Json, *, in_use: bool) -> Json:
         orders = self._orders(volume)

@@ -1,9 +1,11 @@
+import contextlib
 import types
 import uuid
 
 import pytest
 from cinder import db, exception, objects
 
+from cluster import await_true
 from mirach_cinder import api
 from nvme import Disk, connector
 
@@ -48,6 +50,21 @@ def test_a_failed_migration_leaves_the_source_its_volume(cloud, cluster):
         cloud.detach(volume, cloud.attach(volume, TWO))
         source.write(0, "still served")
     assert modes(cluster, volume) == ["READ_WRITE"]
+
+
+@pytest.mark.parametrize("connected", [False, True])
+def test_an_attach_ends_an_order_that_a_crash_has_left_unless_its_host_uses_it(cloud, cluster, ordered, connected):
+    volume = cloud.volume()
+    left = cloud.driver.initialize_connection(volume, TWO)["data"]
+
+    def is_reported():
+        path = cluster.admin("GET", f"/v1/volumes/{volume.name}")["hosts"][0]["paths"][0]
+        return path["state"] and path["connected"] == connected
+
+    with Disk(left, TWO["nqn"]) if connected else contextlib.nullcontext():
+        await_true(is_reported)
+        cloud.attach(volume, NOVA)
+    assert ordered(volume) == ({ONE["nqn"], TWO["nqn"]} if connected else {ONE["nqn"]})
 
 
 @pytest.mark.parametrize("refusal", ["UNSUPPORTED_VERSION", "INVALID_ARGUMENT"])
