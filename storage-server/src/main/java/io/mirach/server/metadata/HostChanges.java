@@ -95,7 +95,7 @@ final class HostChanges {
         VolumeAccess after =
                 cleared.withoutExports(offered)
                         .withHost(ordered(command, cleared.orderOf(command.host()), state))
-                        .withMigration(migration);
+                        .withMigration(migration.or(cleared::migration));
         if (after.hosts().size() > MAX_HOSTS) {
             return MetaTransition.refuse(
                     state,

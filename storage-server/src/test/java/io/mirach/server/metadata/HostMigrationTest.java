@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ChapSecret;
+import io.mirach.model.Export;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
 import io.mirach.model.Migration;
@@ -190,6 +191,23 @@ class HostMigrationTest {
                 new HostCommand.Withdraw(VM, THIRD),
                 MetaFixtures.orderHost(VM, OLD, READ_ONLY, true, "a"));
         assertThat(outcome(migrate(NEW, "b"))).isEqualTo(ErrorCode.VOLUME_IN_USE);
+    }
+
+    /** Nodes of 0.6.0 apply the same entry so. */
+    @Test
+    void anOrderThatRevokesNoGatewayLeavesTheirMigration() {
+        succeed(MetaFixtures.attach(1, "a", "proof"));
+        succeed(
+                new AccessCommand.SetExport(
+                        new Export(VM, "b", READ_WRITE, 0), false, 1, List.of()));
+        succeed(
+                new AccessCommand.Attach(
+                        VM, READ_ONLY, "a", "host", "proof", false, 0, List.of(), 0));
+        Migration between = access().migration().orElseThrow();
+
+        succeed(MetaFixtures.orderHost(VM, NEW, READ_ONLY, true, "c"));
+
+        assertThat(access().migration()).contains(between);
     }
 
     @Test
