@@ -11,6 +11,7 @@ import io.mirach.admin.Routes;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.disk.DiskEncryptionCalls;
+import io.mirach.admin.doubt.DoubtCalls;
 import io.mirach.admin.key.MasterKeyCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
@@ -87,6 +88,7 @@ class OpenApiTest {
                         MoveClient.class,
                         MasterKeyCalls.class,
                         DiskEncryptionCalls.class,
+                        DoubtCalls.class,
                         AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));
