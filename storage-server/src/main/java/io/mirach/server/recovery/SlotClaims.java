@@ -1,5 +1,6 @@
 package io.mirach.server.recovery;
 
+import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.server.chunk.HeldVolumes;
@@ -27,17 +28,16 @@ public final class SlotClaims {
     /** Parents come before their clones. */
     public void add(PlacementGroupId group, HeldVolumes.Entry entry) {
         SlotState slots = entry.slots();
+        // Release 0.6.0 names only the origin.
+        Optional<VolumeId> parent =
+                entry.parent().or(() -> entry.held().origin().map(Origin::volume));
         // Only the root of a family has its move's phase.
         long frozenBits =
                 slots.phase() == SlotState.Phase.FROZEN
                         ? slots.movingBits()
-                        : entry.parent()
-                                .map(parent -> of(parent).get(group))
-                                .map(Claim::frozenBits)
-                                .orElse(0L);
+                        : parent.map(id -> of(id).get(group)).map(Claim::frozenBits).orElse(0L);
         long rank = 2 * slots.version() + (slots.isOfTarget() ? 1 : 0);
-        of(entry.volume())
-                .put(group, new Claim(entry.slotBits(), frozenBits, rank, entry.parent()));
+        of(entry.volume()).put(group, new Claim(entry.slotBits(), frozenBits, rank, parent));
     }
 
     private Map<PlacementGroupId, Claim> of(VolumeId volume) {

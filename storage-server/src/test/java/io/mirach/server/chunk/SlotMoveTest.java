@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -297,13 +298,17 @@ class SlotMoveTest extends TwoGroups {
     }
 
     private SlotClaims claims() {
+        return claims(entry -> entry);
+    }
+
+    private SlotClaims claims(UnaryOperator<HeldVolumes.Entry> sent) {
         SlotClaims claims = new SlotClaims();
         HeldVolumes.of(source.machine.tables(), 0)
                 .volumes()
-                .forEach(each -> claims.add(new PlacementGroupId(1), each));
+                .forEach(each -> claims.add(new PlacementGroupId(1), sent.apply(each)));
         HeldVolumes.of(target.machine.tables(), 0)
                 .volumes()
-                .forEach(each -> claims.add(new PlacementGroupId(2), each));
+                .forEach(each -> claims.add(new PlacementGroupId(2), sent.apply(each)));
         return claims;
     }
 
@@ -324,6 +329,12 @@ class SlotMoveTest extends TwoGroups {
 
         assertThat(claims().isLeftBehind(CLONE)).isEqualTo(hasMissedIt);
         assertThat(claims().isLeftBehind(VOLUME)).isFalse();
+        assertThat(claims(SlotMoveTest::ofRelease6).isLeftBehind(CLONE)).isEqualTo(hasMissedIt);
+    }
+
+    private static HeldVolumes.Entry ofRelease6(HeldVolumes.Entry entry) {
+        return new HeldVolumes.Entry(
+                entry.volume(), entry.slotBits(), entry.held(), entry.moved(), Optional.empty());
     }
 
     @Test
