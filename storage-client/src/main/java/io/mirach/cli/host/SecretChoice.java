@@ -14,12 +14,12 @@ import java.util.function.Supplier;
 /**
  * Whether and how {@code mirach map} authenticates.
  *
- * @param secrets for the kernel
- * @param inUse whether the kernel and all gateways have them already. The order then keeps its own:
- *     Linux removes a disk whose secret is refused.
+ * @param secrets for the kernel and the order. A connected disk keeps those that it has, since
+ *     Linux removes a disk whose secret is refused. The order gets them again: a rekey may have
+ *     lost them.
  * @param whyNone empty if there are secrets
  */
-record SecretChoice(Optional<HostSecrets> secrets, boolean inUse, String whyNone) {
+record SecretChoice(Optional<HostSecrets> secrets, String whyNone) {
     /**
      * @param before the host's order, whose secrets a new one would inherit
      * @param stays false if it is going to get a new one
@@ -46,16 +46,11 @@ record SecretChoice(Optional<HostSecrets> secrets, boolean inUse, String whyNone
         } else if (!paths.stream().allMatch(GatewayChoice::canAuthenticate)) {
             whyNone = "the cluster is below level " + ClusterLevel.HOST_SECRETS;
         } else if (connected.isEmpty() && (required || staying.isEmpty() || !kept)) {
-            return new SecretChoice(Optional.of(stored.get()), false, "");
+            return new SecretChoice(Optional.of(stored.get()), "");
         } else {
             Optional<HostSecrets> used = connected.flatMap(kernel::secretsOf);
             if (required && used.isPresent()) {
-                List<String> had =
-                        staying.orElseThrow().paths().stream()
-                                .map(HostOrderView.PathView::gateway)
-                                .toList();
-                return new SecretChoice(
-                        used, paths.stream().allMatch(path -> had.contains(path.gateway())), "");
+                return new SecretChoice(used, "");
             }
             whyNone = "the device stays without a secret until it is unmapped";
         }
@@ -65,11 +60,11 @@ record SecretChoice(Optional<HostSecrets> secrets, boolean inUse, String whyNone
                             "the mapping requires authentication, but " + whyNone)
                     .withRemedy("unmap the volume, and map it again");
         }
-        return new SecretChoice(Optional.empty(), false, whyNone);
+        return new SecretChoice(Optional.empty(), whyNone);
     }
 
     HostOrderRequest addTo(HostOrderRequest request) {
-        return inUse ? request : secrets.map(request::with).orElse(request);
+        return secrets.map(request::with).orElse(request);
     }
 
     /** Over the network, every user of this host could connect to a mapping without a secret. */

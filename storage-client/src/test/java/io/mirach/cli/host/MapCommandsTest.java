@@ -450,6 +450,29 @@ class MapCommandsTest extends CliOnFakeHost {
     }
 
     @Test
+    void aConnectedDiskReturnsItsSecretsToAClusterThatMayHaveLostThem() throws IOException {
+        giveKernelAuthentication();
+        mapped();
+        String secret = sent().get("secret").asText();
+        HostOrderView order = order("nqn.a", false, "near");
+        HostOrderView authenticated =
+                new HostOrderView(
+                        "db",
+                        HOST,
+                        order.mode(),
+                        "nqn.a",
+                        NAMESPACE,
+                        List.of(),
+                        order.paths(),
+                        true);
+        cluster(NEAR).on(VOLUME, volume(authenticated)).on(ORDER, authenticated);
+
+        assertThat(run("map", "db").exitCode()).isZero();
+
+        assertThat(sent().path("secret").asText()).isEqualTo(secret);
+    }
+
+    @Test
     void aConnectedDiskGetsNoSecret() throws IOException {
         free("nqn.a");
         assertThat(run("map", "db").exitCode()).isZero();
