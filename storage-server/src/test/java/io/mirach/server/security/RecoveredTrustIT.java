@@ -15,6 +15,9 @@ import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.AccessView;
+import io.mirach.cli.CliClock;
+import io.mirach.cli.CliContext;
+import io.mirach.cli.MirachCli;
 import io.mirach.client.MirachClient;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
@@ -36,10 +39,13 @@ import io.mirach.server.metadata.MetaRebuild;
 import io.mirach.server.recovery.GenerationWatch;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
@@ -143,7 +149,21 @@ class RecoveredTrustIT {
         }
     }
 
-    private static void confirmAllButMallory(
+    /** As root on that node, with that answer to a question. */
+    private int mirach(ClosedCluster cluster, int node, String answer, String... words) {
+        return MirachCli.commandLine(
+                        new CliContext(
+                                Map.of("MIRACH_ENDPOINT", "unix:" + cluster.socket(node)),
+                                folder,
+                                true,
+                                CliClock.system(),
+                                new ByteArrayInputStream(
+                                        (answer + "\n").getBytes(StandardCharsets.UTF_8))),
+                        MirachCli.installed())
+                .execute(words);
+    }
+
+    private void confirmAllButMallory(
             ClosedCluster cluster, List<Credentials> good, Credentials stolen) {
         Function<Credentials, ErrorCode> call =
                 who -> codeOf(() -> cluster.as(who).at(cluster.admin().endpoints().get(0)).node());
@@ -155,8 +175,12 @@ class RecoveredTrustIT {
         assertThat(call.apply(stolen)).isEqualTo(ErrorCode.UNAUTHENTICATED);
         assertThat(good).map(call).containsOnly(ErrorCode.UNAUTHENTICATED);
 
-        root.revoke("user", "mallory", false);
-        root.confirm();
+        assertThat(mirach(cluster, 0, "", "access", "ls")).isZero();
+        assertThat(mirach(cluster, 0, "", "access", "revoke", "user", "mallory")).isZero();
+        assertThat(mirach(cluster, 0, "", "access", "confirm", "--dry-run")).isZero();
+        assertThat(mirach(cluster, 0, "no", "access", "confirm")).isNotZero();
+        assertThat(root.all()).anyMatch(each -> each.kind() == AccessView.Kind.DISABLED);
+        assertThat(mirach(cluster, 0, "confirm", "access", "confirm")).isZero();
 
         await().atMost(SOON)
                 .until(
