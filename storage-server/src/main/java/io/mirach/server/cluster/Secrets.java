@@ -1,10 +1,13 @@
 package io.mirach.server.cluster;
 
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.StoredHostSecrets;
 import io.mirach.server.metadata.alert.AlertState;
 import io.mirach.server.metadata.alert.SealedTargets;
 import io.mirach.server.metadata.trust.Authority;
@@ -65,6 +68,21 @@ public final class Secrets {
     /** What to log in place of a secret. Fails with NOT_READY until this node has the key. */
     public String seal(String secret) {
         return areSealed() ? key().orElseThrow(this::notReady).seal(secret) : secret;
+    }
+
+    /**
+     * The same for a host's secrets. It also fails with NOT_READY while the mapping has its secrets
+     * from before the raise: apply would take a repetition for a change, and fence the host.
+     */
+    public StoredHostSecrets seal(HostSecrets plain, Optional<HostOrder> mapping) {
+        if (areSealed()
+                && mapping.map(order -> state.get().hostSecrets().get(order.subsystem()))
+                        .filter(had -> !had.areSealed())
+                        .isPresent()) {
+            throw new MirachException(
+                    ErrorCode.NOT_READY, "the mapping's secrets are just being encrypted");
+        }
+        return StoredHostSecrets.of(plain).sealedBy(this::seal);
     }
 
     /** Fails with NOT_READY until this node has the key, and with CONFLICT if that is lost. */
@@ -130,7 +148,7 @@ public final class Secrets {
                         "the metadata leader cannot open the cluster's secrets yet")
                 .withRemedy(
                         holders.isEmpty()
-                                ? "run this command again in a moment"
+                                ? "repeat this command once all metadata members are up; for one that is lost for good, run 'mirach access revoke node NAME --force'"
                                 : "start one of "
                                         + holders
                                         + "; if all are lost for good, run 'mirach access revoke node NAME --force' for each");

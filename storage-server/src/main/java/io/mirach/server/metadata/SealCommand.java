@@ -95,6 +95,7 @@ public sealed interface SealCommand extends MetaCommand {
                             security.sso().flatMap(Sso::clientSecret).filter(plain).map(key::seal),
                             state.alerts().values().stream()
                                     .filter(alert -> alert.sealed().isEmpty())
+                                    .filter(alert -> SealedTargets.hasSecrets(alert.target()))
                                     .collect(
                                             Collectors.toMap(
                                                     alert -> alert.target().name(),

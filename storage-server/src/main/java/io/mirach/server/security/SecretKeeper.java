@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -97,7 +98,7 @@ public final class SecretKeeper {
     }
 
     /** Blocks on the state-dir. */
-    static Optional<SealingKey> keyOf(Keyring keyring, MetaGroup meta) {
+    private Optional<SealingKey> key() {
         return meta.secrets()
                 .key()
                 .or(
@@ -148,9 +149,9 @@ public final class SecretKeeper {
                         .filter(node -> trust.keyOf(Role.NODE, node.name()).isPresent())
                         .filter(node -> !holders.contains(node.name()))
                         .toList();
-        Optional<SealingKey> key = keyOf(keyring, meta);
+        Optional<SealingKey> key = key();
         if (key.isEmpty()) {
-            return holders.isEmpty() && meta.leads() ? makeKey(lacking, trust) : DONE;
+            return holders.isEmpty() && meta.leads() ? makeKey(lacking, security) : DONE;
         }
         forgetFormerKeys(security.sealing().orElseThrow());
         CompletableFuture<?> shared = lacking.isEmpty() ? DONE : share(key.get(), lacking, trust);
@@ -166,21 +167,31 @@ public final class SecretKeeper {
         }
     }
 
-    /** The first, or one in place of a lost key. After a rekey, a member may still have that. */
-    private CompletableFuture<?> makeKey(List<StorageNode> members, Trust trust) {
+    /** The first, or one in place of a lost key. */
+    private CompletableFuture<?> makeKey(List<StorageNode> members, Security security) {
         return inspect(members)
                 .thenCompose(
                         answers -> {
-                            if (answers.stream()
-                                    .anyMatch(told -> told.opensSecrets().orElse(false))) {
+                            if (security.sealing()
+                                    .filter(old -> mayReturn(old, members, answers))
+                                    .isPresent()) {
                                 return CompletableFuture.completedFuture(null);
                             }
                             SealingKey key = SealingKey.random();
-                            Map<String, String> copies = copies(key, answers, trust);
+                            Map<String, String> copies = copies(key, answers, security.trust());
                             requireMajority(copies, members);
                             return meta.propose(new SealCommand.ShareKey(key.id(), copies))
                                     .thenApply(MetaReply::orThrow);
                         });
+    }
+
+    /** After a rekey, any member may still open the old key, also one that is slow to start. */
+    private static boolean mayReturn(
+            Sealing old, List<StorageNode> members, List<Inspection> answers) {
+        return answers.size() < members.size()
+                || answers.stream()
+                        .flatMap(told -> told.formerKeys().orElse(Set.of()).stream())
+                        .anyMatch(old.copies()::containsKey);
     }
 
     private static void requireMajority(Map<String, String> copies, List<StorageNode> members) {

@@ -14,6 +14,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Certify;
 import io.mirach.protocol.cluster.GetTrust;
+import io.mirach.server.cluster.FormerKeys;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.metadata.MetaReply;
@@ -33,6 +34,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -56,7 +58,7 @@ public final class TrustService {
      * @param anonymous see {@link Authenticator#anonymousCallers}
      * @param audit the newest record of its replica of the meta group
      * @param publicKey in PEM
-     * @param opensSecrets whether it has the sealing key
+     * @param formerKeys the digests of its {@link FormerKeys}
      */
     public record Inspection(
             String key,
@@ -64,7 +66,7 @@ public final class TrustService {
             List<String> anonymous,
             AuditHead audit,
             Optional<String> publicKey,
-            Optional<Boolean> opensSecrets) {}
+            Optional<Set<String>> formerKeys) {}
 
     private final Authenticator authenticator;
     private final MetaGroup meta;
@@ -229,10 +231,7 @@ public final class TrustService {
                                         authenticator.anonymousCallers(),
                                         meta.state().audit().head(),
                                         keyring.key().map(key -> Pem.of(key.getPublic())),
-                                        Optional.of(
-                                                keyring.key().isPresent()
-                                                        && SecretKeeper.keyOf(keyring, meta)
-                                                                .isPresent())),
+                                        keyring.key().map(any -> FormerKeys.of(keyring).keySet())),
                         signer);
     }
 

@@ -40,6 +40,7 @@ import io.mirach.tls.Token;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -220,6 +221,32 @@ class RekeyIT {
         awaitKeysOf(0);
         assertThat(root(0).volume("db").name()).isEqualTo("db");
         assertThat(cluster.atSocket(0).all()).extracting(AccessView::name).contains("olga");
+    }
+
+    @Test
+    void theOnlyMemberThatOpensTheSecretsIsAwaited() throws Exception {
+        addAlertTarget();
+        String ca = cluster.access().authority().pem();
+        loseState(0);
+        loseState(1);
+        nodes.start(0);
+        nodes.start(1);
+        RekeyView view = rekey();
+        join(2, view.codes().get("node-3"));
+        join(1, view.codes().get("node-2"));
+        nodes.stop(2);
+
+        await().atMost(SOON).until(() -> !Keyring.open(cluster.stateDir(0)).hasTemporaryTrust());
+        // The leader looks once a second.
+        await().during(Duration.ofSeconds(5))
+                .atMost(Duration.ofSeconds(30))
+                .ignoreExceptions()
+                .until(() -> cluster.atSocket(0).authority().pem().equals(ca));
+        nodes.start(2);
+
+        awaitKeysOf(0, 1, 2);
+        assertThat(root(0).status().reasons())
+                .noneMatch(reason -> reason.code().equals("SECRETS_LOST"));
     }
 
     private void addAlertTarget() {

@@ -39,7 +39,7 @@ public final class AlertAdmin {
         AlertTarget target = request.target();
         boolean replace = request.replace().orElse(false);
         change(
-                leader.secrets().areSealed()
+                leader.secrets().areSealed() && SealedTargets.hasSecrets(target)
                         ? new AlertCommand.AddSealed(
                                 SealedTargets.withoutSecrets(target),
                                 leader.secrets().seal(SealedTargets.text(target)),

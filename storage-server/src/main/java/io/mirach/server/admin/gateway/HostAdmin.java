@@ -118,7 +118,13 @@ public record HostAdmin(
         Optional<StoredHostSecrets> secrets =
                 request.secret()
                         .map(secret -> HostSecrets.parse(secret, request.controllerSecret()))
-                        .map(plain -> StoredHostSecrets.of(plain).sealedBy(leader.secrets()::seal));
+                        .map(
+                                plain ->
+                                        leader.secrets()
+                                                .seal(
+                                                        plain,
+                                                        image.accessTo(volume.id())
+                                                                .orderOf(request.host())));
         if (request.migrate().orElse(false)) {
             leader.requireLevel(ClusterLevel.SAFE_DEFAULTS, "the migration of a mapping");
             return new AboutVolume(volume.id(), new HostCommand.Migrate(order, secrets), revision);

@@ -13,6 +13,13 @@ public final class SealedTargets {
 
     private SealedTargets() {}
 
+    /** A target without any stays unsealed, so that it still works when the key is lost. */
+    public static boolean hasSecrets(AlertTarget target) {
+        return target.mail().flatMap(MailSettings::password).isPresent()
+                || target.webhookUrl().isPresent()
+                || target.heartbeatUrl().isPresent();
+    }
+
     public static AlertTarget withoutSecrets(AlertTarget target) {
         return new AlertTarget(
                 target.name(),
