@@ -177,11 +177,6 @@ final class AccessCommands {
         }
 
         @Override
-        protected boolean plansInLines() {
-            return true;
-        }
-
-        @Override
         protected List<AdminCall> requests() {
             return List.of(AccessCalls.confirm());
         }
@@ -190,21 +185,14 @@ final class AccessCommands {
             return new AccessClient(client)
                     .all().stream()
                             .filter(each -> each.kind() == AccessView.Kind.DISABLED)
-                            .map(
-                                    each ->
-                                            "\n  "
-                                                    + each.id()
-                                                    + "  "
-                                                    + each.role().word()
-                                                    + " "
-                                                    + each.name())
+                            .map(each -> each.role().word() + " " + each.name())
                             .toList();
         }
 
         private static String plan(List<String> disabled) {
             return disabled.isEmpty()
                     ? "do nothing: no credential is disabled"
-                    : "enable these credentials:" + String.join("", disabled);
+                    : "enable the credentials of " + String.join(", ", disabled);
         }
 
         @Override
@@ -216,7 +204,7 @@ final class AccessCommands {
         protected void change(AdminClient client, PrintWriter out) {
             List<String> disabled = disabled(client);
             if (!yes && !disabled.isEmpty()) {
-                confirm("This will " + plan(disabled), "confirm");
+                confirm("This will " + plan(disabled) + ".", "confirm");
             }
             new AccessClient(client).confirm();
             out.println("credentials enabled: " + disabled.size());

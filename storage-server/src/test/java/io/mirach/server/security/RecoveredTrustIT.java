@@ -170,6 +170,7 @@ class RecoveredTrustIT {
         AccessClient root = cluster.atSocket(0);
         assertThat(root.all())
                 .filteredOn(each -> each.kind() == AccessView.Kind.DISABLED)
+                .allMatch(each -> each.expiresAtMs() > 0)
                 .extracting(AccessView::name)
                 .containsExactlyInAnyOrder("alice", "hv", "mallory", "olga");
         assertThat(call.apply(stolen)).isEqualTo(ErrorCode.UNAUTHENTICATED);

@@ -324,16 +324,19 @@ public final class GrantAdmin {
     }
 
     private static AccessView view(Security security, String digest, Grant grant) {
-        if (security.disabled().containsKey(digest)) {
-            return view(digest, AccessView.Kind.DISABLED, grant, grant.expiresAtMs(), false);
-        }
+        boolean disabled = security.disabled().containsKey(digest);
         if (grant.role().isUser()) {
-            return view(digest, AccessView.Kind.TOKEN, grant, grant.expiresAtMs(), false);
+            return view(
+                    digest,
+                    disabled ? AccessView.Kind.DISABLED : AccessView.Kind.TOKEN,
+                    grant,
+                    grant.expiresAtMs(),
+                    false);
         }
         Optional<Security.Issued> issued = Optional.ofNullable(security.certificates().get(digest));
         return view(
                 digest,
-                AccessView.Kind.KEY,
+                disabled ? AccessView.Kind.DISABLED : AccessView.Kind.KEY,
                 grant,
                 issued.map(Security.Issued::expiresAtMs).orElse(0L),
                 !issued.map(Security.Issued::authority)
