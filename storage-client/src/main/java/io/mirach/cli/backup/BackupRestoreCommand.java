@@ -315,6 +315,8 @@ final class BackupRestoreCommand extends ChangeCommand {
     private void warn(RestorePlan planned) {
         planned.deleted.forEach(
                 volume -> progress().tell(volume + ": skipped, since it was deleted"));
+        planned.keyless.forEach(
+                volume -> progress().tell(volume + ": skipped, since Cinder has deleted its key"));
         planned.choices.values().forEach(this::warn);
         planned.warnings.forEach(warning -> progress().tell("warning: " + warning));
     }

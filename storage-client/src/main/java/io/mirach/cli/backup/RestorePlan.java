@@ -32,6 +32,9 @@ import java.util.stream.Stream;
 
 /** What {@code backup restore --all} restores. All is chosen before anything is started. */
 final class RestorePlan {
+    /** The Cinder driver adds it to an encrypted volume's name when Cinder has deleted the key. */
+    private static final String KEY_DELETED = ".key-deleted";
+
     /** By the volumes' names. */
     final Map<String, ChoiceView> choices = new TreeMap<>();
 
@@ -45,6 +48,9 @@ final class RestorePlan {
 
     /** The volumes that are left out only because they were deleted. */
     final List<String> deleted = new ArrayList<>();
+
+    /** The volumes that are left out since nobody could read them. */
+    final List<String> keyless = new ArrayList<>();
 
     private final boolean skipDeleted;
     private final List<String> tags;
@@ -89,13 +95,22 @@ final class RestorePlan {
                     ? BackupListCommand.noneIn(store)
                     : new MirachException(
                                     ErrorCode.NO_SUCH_BACKUP,
-                                    "--tag or --skip-deleted leaves out every volume in " + store)
+                                    (keyless.isEmpty()
+                                                    ? "--tag or --skip-deleted"
+                                                    : "a deleted key, --tag or --skip-deleted")
+                                            + " leaves out every volume in "
+                                            + store)
                             .withRemedy("mirach backup ls --from " + store);
         }
     }
 
     /** The chain that the name stands for decides, so a namesake never takes its place. */
     private void select(String name, List<StoredChainView> own, Optional<RestoreView> restore) {
+        if (name.endsWith(KEY_DELETED)) {
+            own.forEach(chain -> leftOut.add(chain.id()));
+            keyless.add(name);
+            return;
+        }
         List<StoredChainView> meant = own;
         if (own.stream().anyMatch(this::isWanted)) {
             plan(name, own, restore);

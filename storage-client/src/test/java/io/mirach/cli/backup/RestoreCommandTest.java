@@ -244,6 +244,20 @@ class RestoreCommandTest extends CliOnFakeServer {
     }
 
     @Test
+    void aVolumeWhoseKeyCinderHasDeletedIsSkippedWhateverTheTime() {
+        CliRun run =
+                restoreSome(
+                        "--at 1970-01-01T00:00:05",
+                        "?until=5000",
+                        recorded("a", "a", "gold", true),
+                        recorded("b", "b.key-deleted", "gold", false));
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.err()).contains("b.key-deleted: skipped");
+        requireOrdered("a");
+    }
+
+    @Test
     void aDeletedCopyDoesNotHideItsOriginal() {
         CliRun run =
                 restoreSome(
