@@ -188,6 +188,20 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         return withTrash.at(project).stream().map(this::get).mapToLong(this::trashBytesIn).sum();
     }
 
+    /** The part of {@link #trashBytesOf} that is the size of volumes which can be restored. */
+    public long restorableBytesOf(String project) {
+        return withTrash.at(project).stream()
+                .map(this::get)
+                .filter(
+                        volume ->
+                                volume.lifecycle()
+                                        .trashed()
+                                        .filter(trashed -> trashed.keepMs() > 0)
+                                        .isPresent())
+                .mapToLong(Volume::sizeBytes)
+                .sum();
+    }
+
     /** One volume's part of {@link #trashBytesOf}. */
     public long trashBytesIn(Volume volume) {
         if (!withTrash.at(volume.project()).contains(volume.id())) {

@@ -95,7 +95,11 @@ public record LastingUse(MetaState state) {
             }
             long maxTrash = quota.maxTrashBytes().orElse(Project.Quota.UNLIMITED);
             if (maxTrash != Project.Quota.UNLIMITED
-                    && exceeds(before, changed, name, LastingUse::trashBytes, maxTrash)) {
+                    && exceeds(before, changed, name, LastingUse::trashBytes, maxTrash)
+                    && sum(image().volumes().values().stream(), name, LastingUse::trashBytes)
+                                    - ProjectChanges.exemptTrashBytes(
+                                            before.state, image().volumes(), name)
+                            > maxTrash) {
                 throw overQuota(
                         name,
                         "may keep %s bytes in the trash and for clones, and would keep more once backups release their cloned snapshots"

@@ -1,6 +1,7 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.Pool;
 import io.mirach.model.Project;
@@ -264,7 +265,7 @@ final class ProjectChanges {
         }
         long max = project.quota().maxTrashBytes().get();
         long has = to.trashBytesOf(project.name());
-        return has <= max
+        return has - exemptTrashBytes(state, to, project.name()) <= max
                 ? Optional.empty()
                 : Optional.of(
                         MetaTransition.refuse(
@@ -275,6 +276,19 @@ final class ProjectChanges {
                                 "purge what 'mirach trash ls' shows, or flatten clones; an administrator may raise it: mirach project set "
                                         + project.name()
                                         + " --max-trash SIZE"));
+    }
+
+    /**
+     * Drivers keep the trash full, and that must not stop clones. So restorable volumes count only
+     * against a change that adds one.
+     */
+    static long exemptTrashBytes(MetaState before, VolumeTable to, String project) {
+        long bytes = to.restorableBytesOf(project);
+        return before.level().inForce() >= ClusterLevel.SAFE_DEFAULTS
+                        && bytes
+                                <= before.image().orElseThrow().volumes().restorableBytesOf(project)
+                ? bytes
+                : 0;
     }
 
     private static long trashBytes(VolumeTable volumes, VolumeId id, Project project) {

@@ -139,6 +139,17 @@ class GuardedTest {
         assertThat(request(protection(base(), true))).isEqualTo(ErrorCode.OK);
     }
 
+    @Test
+    void aFullTrashDoesNotStopTheCloneOfABackupsSnapshot() {
+        start(7);
+        site.log(new VolumeCommand.TrashVolume(site.create("other"), false, site.nowMs, 1000))
+                .orThrow();
+
+        assertThat(request(cloneOfBase("a"))).isEqualTo(ErrorCode.OK);
+        site.backUp(schedule);
+        assertThat(request(cloneOfBase("b"))).isEqualTo(ErrorCode.OVER_QUOTA);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {5, 6})
     void aClonedSnapshotOfABackupCountsAsTrashAtOnce(int level) {

@@ -233,6 +233,25 @@ class ProjectChangesTest {
     }
 
     @Test
+    void fromLevel7AFullTrashLeavesClonesTheirOwnLimit() throws Exception {
+        limit("web", "{'maxTrashBytes': " + GIB + "}");
+        create("old", GIB, "web").orThrow();
+        apply(new VolumeCommand.TrashVolume(id("old"), false, 0, DAY)).orThrow();
+        create("a", GIB, "web").orThrow();
+        long snapshot = snapshot("a");
+        apply(TestRecords.cloneVolume(id("a"), snapshot, false, "b", GIB, 0)).orThrow();
+        MetaCommand deferred = new SnapshotCommand.DeleteSnapshotDeferred(id("a"), snapshot, 0);
+        state = state.with(new ClusterLevel(6, 6));
+        assertThat(apply(deferred).code()).isEqualTo(ErrorCode.OVER_QUOTA);
+        state = state.with(new ClusterLevel(7, 7));
+        assertThat(apply(new VolumeCommand.TrashVolume(id("b"), false, 0, DAY)).code())
+                .isEqualTo(ErrorCode.OVER_QUOTA);
+        apply(deferred).orThrow();
+        assertThat(apply(new VolumeCommand.TrashVolumeDeferred(id("a"), true, 0, 0)).code())
+                .isEqualTo(ErrorCode.OVER_QUOTA);
+    }
+
+    @Test
     void whatIsKeptForClonesCountsAsTrash() throws Exception {
         limit("web", "{'maxTrashBytes': 0}");
         create("a", GIB, "web").orThrow();

@@ -57,9 +57,14 @@ final class Tenant {
                         .filter(volume -> volume.state() != Volume.State.DELETING)
                         .toList();
         long snapshots = 0;
+        long restorableBytes = 0;
         long trashBytes = 0;
         for (Volume volume : all) {
-            trashBytes += volume.exists() ? 0 : volume.sizeBytes();
+            if (volume.lifecycle().trashed().filter(trashed -> trashed.keepMs() > 0).isPresent()) {
+                restorableBytes += volume.sizeBytes();
+            } else if (!volume.exists()) {
+                trashBytes += volume.sizeBytes();
+            }
             for (Snapshot snapshot : volume.snapshots()) {
                 if (snapshot.visible()) {
                     snapshots += volume.exists() && (isOwn(snapshot) || isKept(snapshot)) ? 1 : 0;
@@ -73,9 +78,10 @@ final class Tenant {
         Entitlement.require(
                 snapshots <= maxSnapshots, "over quota: %s keeps %s snapshots", site, snapshots);
         Entitlement.require(
-                trashBytes <= MAX_TRASH_BYTES,
-                "over quota: %s keeps %s bytes of trash",
+                restorableBytes <= MAX_TRASH_BYTES && trashBytes <= MAX_TRASH_BYTES,
+                "over quota: %s keeps %s bytes of restorable volumes, and %s of other trash",
                 site,
+                restorableBytes,
                 trashBytes);
     }
 
