@@ -187,7 +187,7 @@ final class BackupScheduleCommand extends RetentionCommand {
     private List<ChainView> scheduled(BackupClient client) {
         List<ChainView> all = client.chains();
         return volumes.stream()
-                .flatMap(volume -> new Source(store, volume).scheduled(all).stream())
+                .flatMap(volume -> new Source(store, volume).toTurnOff(all).stream())
                 .distinct()
                 .toList();
     }

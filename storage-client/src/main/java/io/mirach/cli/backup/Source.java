@@ -78,6 +78,12 @@ record Source(Optional<String> store, String name) {
         return chains;
     }
 
+    /** The scheduled chains. Without any, the ended ones: the cluster may miss their schedule. */
+    List<ChainView> toTurnOff(List<ChainView> all) {
+        List<ChainView> own = all.stream().filter(this::means).toList();
+        return own.isEmpty() || own.stream().anyMatch(Source::hasSchedule) ? scheduled(all) : own;
+    }
+
     /** The only chain, or the only preferred one. */
     ChainView one(BackupClient client, Predicate<ChainView> preferred) {
         List<ChainView> all = chains(client);

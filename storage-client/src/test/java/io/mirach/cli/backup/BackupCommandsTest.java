@@ -217,6 +217,15 @@ class BackupCommandsTest extends CliOnFakeServer {
     }
 
     @Test
+    void offAlsoReachesAChainThatHasEndedByItself() {
+        server.on("GET " + CHAINS, List.of(ended(ID))).on("DELETE " + CHAIN + "/schedule", "");
+
+        assertThat(mirach("backup schedule other --off").err()).contains("has no schedule");
+        assertThat(mirach("backup schedule vm --off").exitCode()).isZero();
+        assertThat(server.calls()).contains("DELETE " + CHAIN + "/schedule");
+    }
+
+    @Test
     void removalNeitherGuessesAChainNorGoesUnconfirmed() {
         server.on("GET " + CHAINS, List.of(ended(ID), ended(new UUID(2, 2))))
                 .on("DELETE " + CHAIN, "");

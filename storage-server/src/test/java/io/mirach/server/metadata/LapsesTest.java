@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
@@ -23,6 +24,7 @@ import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.time.WrongClocks;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -245,8 +247,92 @@ class LapsesTest {
     }
 
     @Test
+    void aPersonCanEndAScheduleThatCannotContinue() {
+        UUID chain = site.chain(db).id();
+        trash(db);
+        // By name, it may have been meant for a namesake.
+        site.change(new BackupChange.Unschedule(chain));
+        site.change(
+                new BackupChange.AddStore(
+                        new BackupStore(
+                                "paris",
+                                "/paris",
+                                site.backups().store("paris").id(),
+                                false,
+                                false)));
+        bringBack(db, "db");
+        assertThat(warnings()).hasSize(1);
+        site.change(new BackupChange.Unschedule(chain));
+        assertThat(warnings()).isEmpty();
+    }
+
+    private void tag(VolumeId id, String value) {
+        site.log(
+                        new VolumeCommand.SetLabels(
+                                id,
+                                new VolumeLabels.Change(
+                                        Optional.empty(), Map.of("backup", value), List.of())))
+                .orThrow();
+        site.change(
+                clock().toLog(new BackupChange.ApplyPolicies(List.of(id), site.nowMs, site.seed)));
+    }
+
+    private VolumeId backedUpByItsTag() {
+        var policy =
+                new BackupPolicy(
+                        "gold",
+                        Optional.empty(),
+                        Optional.of("backup=gold"),
+                        Optional.empty(),
+                        "paris",
+                        RULES,
+                        Optional.empty());
+        site.change(
+                clock().toLog(
+                                new BackupChange.SetPolicy(
+                                        policy, Optional.empty(), site.nowMs, site.seed)));
+        VolumeId web = site.create("web");
+        tag(web, "gold");
+        site.backUp(site.backups().schedulesOf(web).get(0).id());
+        return web;
+    }
+
+    @Test
+    void aVolumeThatItsPolicyNoLongerMatchesIsReportedUntilItHasASchedule() {
+        VolumeId web = backedUpByItsTag();
+        tag(web, "glod");
+        assertThat(warnings()).singleElement().asString().contains("web", "no policy matches");
+        tag(web, "gold");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void thatReportEndsAfterAWeekOrWhenAPersonAgrees() {
+        VolumeId web = backedUpByItsTag();
+        tag(web, "none");
+        site.nowMs += 7 * 1440 * MINUTE;
+        assertThat(warnings()).isEmpty();
+        tag(web, "gold");
+        site.backUp(site.backups().schedulesOf(web).get(0).id());
+        tag(web, "none");
+        assertThat(warnings()).hasSize(1);
+        site.change(new BackupChange.Unschedule(site.backups().chainsOf(web).get(0).id()));
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void theRemovalOfAPolicyIsNotReported() {
+        VolumeId web = backedUpByItsTag();
+        site.change(clock().toLog(new BackupChange.RemovePolicy("gold", site.nowMs, site.seed)));
+        assertThat(groupOf(web)).isEmpty();
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
     void nothingIsStoredBelowLevel7() {
         site.state = site.state.with(new ClusterLevel(6, 6));
+        tag(backedUpByItsTag(), "none");
+        assertThat(warnings()).isEmpty();
         trash(db);
         assertThat(site.backups().lapses()).isEmpty();
     }

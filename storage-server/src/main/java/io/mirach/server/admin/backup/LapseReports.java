@@ -6,6 +6,7 @@ import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.Lapse;
 import io.mirach.server.metadata.backup.Lapses;
@@ -16,8 +17,8 @@ import java.util.stream.Stream;
 
 /** The volumes whose backups do not continue by themselves. Never blocks. */
 final class LapseReports {
-    // No command says that a restored volume needs no backups, so the warning must end by itself.
-    private static final long RESTORED_WARNING_MS = Duration.ofDays(7).toMillis();
+    // Such a volume may well need no backups, so the warning ends by itself.
+    private static final long WARNING_MS = Duration.ofDays(7).toMillis();
 
     private final BackupPlan plan;
     private final Backups backups;
@@ -35,10 +36,14 @@ final class LapseReports {
     }
 
     List<Problem> problems() {
-        return Stream.concat(
+        return Stream.of(
                         backups.lapses().values().stream().flatMap(each -> blocked(each).stream()),
                         backups.followers().values().stream()
-                                .flatMap(each -> uncovered(each).stream()))
+                                .flatMap(each -> uncovered(each).stream()),
+                        backups.chains().values().stream()
+                                .flatMap(each -> unmatched(each).stream()))
+                .flatMap(some -> some)
+                .distinct()
                 .toList();
     }
 
@@ -56,6 +61,26 @@ final class LapseReports {
                                         why.remedy()));
     }
 
+    private Optional<Problem> unmatched(Chain chain) {
+        return chain.unmatchedAtMs()
+                .filter(atMs -> plan.time().nowMs() - atMs < WARNING_MS && !chain.kept().isEmpty())
+                .flatMap(any -> plan.image().volumes().find(chain.volume()))
+                .filter(
+                        volume ->
+                                volume.exists()
+                                        && backups.schedulesOf(volume.id()).isEmpty()
+                                        && backups.followerOf(volume.id()).isEmpty())
+                .map(
+                        volume ->
+                                new Problem(
+                                        ErrorCode.NO_SUCH_BACKUP.name(),
+                                        "the backups of %s to store %s have ended, since no policy matches it any more"
+                                                .formatted(volume.name(), chain.store()),
+                                        "check its tags and project; if it needs no backups: mirach backup schedule "
+                                                + chain.name()
+                                                + " --off"));
+    }
+
     /** Another cluster's schedule is not taken over: a rehearsal must not write to the store. */
     private Optional<Problem> uncovered(Follower restore) {
         if (restore.standby()
@@ -69,7 +94,7 @@ final class LapseReports {
                 .find(restore.volumes().get(0))
                 .filter(Volume::exists)
                 .filter(volume -> volume.name().equals(restore.backups().get(0).volume().name()))
-                .filter(volume -> plan.time().nowMs() - volume.createdAtMs() < RESTORED_WARNING_MS)
+                .filter(volume -> plan.time().nowMs() - volume.createdAtMs() < WARNING_MS)
                 .filter(volume -> !isCaredFor(volume))
                 .map(
                         volume ->

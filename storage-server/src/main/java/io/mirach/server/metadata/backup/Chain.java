@@ -37,6 +37,8 @@ import java.util.stream.Stream;
  * @param verifying the backup that somebody wants verified
  * @param owed by policies that no longer match; from level 6 on
  * @param deleted if it ended with its volume's deletion, and policies expire it; from level 6 on
+ * @param unmatchedAtMs when it ended since no policy matched any more, unless a person has agreed;
+ *     from level 7 on
  */
 public record Chain(
         UUID id,
@@ -61,7 +63,8 @@ public record Chain(
         Daily shares,
         Daily sweeps,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Owed> owed,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Deleted> deleted) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Deleted> deleted,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> unmatchedAtMs) {
 
     public Chain {
         dismissed = Objects.requireNonNullElse(dismissed, List.of());
@@ -191,6 +194,7 @@ public record Chain(
                 never,
                 never,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -255,6 +259,7 @@ public record Chain(
         Daily sweeps;
         Optional<Owed> owed;
         Optional<Deleted> deleted;
+        Optional<Long> unmatchedAtMs;
 
         private Draft(Chain chain) {
             name = chain.name;
@@ -275,6 +280,7 @@ public record Chain(
             sweeps = chain.sweeps;
             owed = chain.owed;
             deleted = chain.deleted;
+            unmatchedAtMs = chain.unmatchedAtMs;
         }
 
         /** What is left out of {@code expired} is found by a sweep. */
@@ -334,6 +340,7 @@ public record Chain(
                 d.shares,
                 d.sweeps,
                 d.owed,
-                d.deleted);
+                d.deleted,
+                d.unmatchedAtMs);
     }
 }

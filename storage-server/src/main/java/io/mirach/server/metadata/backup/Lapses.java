@@ -37,6 +37,29 @@ public final class Lapses {
         }
     }
 
+    /**
+     * A person wants no backups of the chain's volume in its store. A deleted one may be a namesake
+     * of the one that was meant.
+     */
+    static void waive(Edit edit, Chain chain) {
+        if (edit.image().volumes().find(chain.volume()).filter(Volume::exists).isEmpty()) {
+            return;
+        }
+        edit.backups()
+                .lapse(chain.volume(), chain.store())
+                .ifPresent(lapse -> edit.set(edit.backups().without(lapse)));
+        edit.backups().chainsOf(chain.volume()).stream()
+                .filter(
+                        each ->
+                                each.store().equals(chain.store())
+                                        && each.unmatchedAtMs().isPresent())
+                .forEach(
+                        each ->
+                                edit.change(
+                                        each.id(),
+                                        draft -> draft.unmatchedAtMs = Optional.empty()));
+    }
+
     private static Optional<Schedule> ownSchedule(Backups all, VolumeId volume, String store) {
         return all.schedulesOf(volume).stream()
                 .filter(each -> each.store().equals(store) && each.policies().isEmpty())

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata.backup;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.RetentionGrace;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -92,13 +93,23 @@ record PolicyChanges(Edit edit, long atMs, UUID seed, Replacing replacing) {
         for (var change : coverage.changes(volume).entrySet()) {
             Optional<Schedule> present = coverage.schedule(volume, change.getKey());
             if (change.getValue().isEmpty()) {
-                ScheduleChanges.end(edit, present.orElseThrow().chains().get(0));
+                end(present.orElseThrow());
                 continue;
             }
             Coverage.Wanted next = change.getValue().get();
             Schedule schedule = present.orElseGet(() -> begin(volume, change.getKey(), next));
             change(schedule, next, RuleChange.Cause.COVERAGE, Optional.empty());
         }
+    }
+
+    /** Whoever removes a policy knows that its backups end. Whoever changes a tag may not. */
+    private void end(Schedule schedule) {
+        UUID chain = schedule.chains().get(0);
+        if (edit.level() >= ClusterLevel.SAFE_DEFAULTS
+                && schedule.policies().stream().anyMatch(edit.backups().policies()::containsKey)) {
+            edit.change(chain, draft -> draft.unmatchedAtMs = Optional.of(atMs));
+        }
+        ScheduleChanges.end(edit, chain);
     }
 
     private Schedule begin(Volume volume, String store, Coverage.Wanted wanted) {

@@ -220,7 +220,11 @@ final class Volumes {
         stage.run(
                 "continue after trash",
                 disk,
-                () -> stage.isHealthy(site) && site.reports().unscheduled().isEmpty(),
+                () ->
+                        stage.isHealthy(site)
+                                && site.reports().unscheduled().stream()
+                                        .noneMatch(
+                                                why -> why.message().contains("cannot continue")),
                 () ->
                         stage.await(
                                 site,
