@@ -171,8 +171,16 @@ public final class NodeConfigFile {
                                 .map(text -> address("audit-syslog", text)),
                         Optional.ofNullable(content.transit())
                                 .map(written -> written.keys("transit")),
-                        Boolean.TRUE.equals(content.refuseOtherUsers())),
+                        refusesOtherUsers(content)),
                 classesOf(content, file));
+    }
+
+    /** On loopback, a cluster can be without authentication although nobody has asked for that. */
+    private static boolean refusesOtherUsers(Content content) {
+        return Objects.requireNonNullElse(
+                content.refuseOtherUsers(),
+                content.stateDir() == null
+                        && address("http-address", content.httpAddress()).isLoopback());
     }
 
     private static DeviceClasses classesOf(Content content, Path file) {

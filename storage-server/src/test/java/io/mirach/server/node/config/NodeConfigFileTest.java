@@ -50,6 +50,18 @@ class NodeConfigFileTest {
     }
 
     @Test
+    void aNodeOnLoopbackWithoutAuthenticationRefusesOtherUsers() throws IOException {
+        assertThat(read(GOOD).security().refuseOtherUsers()).isTrue();
+        for (String text :
+                List.of(
+                        GOOD + "refuse-other-users: false",
+                        GOOD + "state-dir: /state",
+                        GOOD.replace("127.", "10."))) {
+            assertThat(read(text).security().refuseOtherUsers()).as(text).isFalse();
+        }
+    }
+
+    @Test
     void scrubAndMergeRatesAreOptionalButNeverZero() throws IOException {
         assertThat(read(GOOD).replication().scrubBytesPerSecond()).isZero();
         assertThat(read(GOOD).replication().mergeBytesPerSecond()).isZero();
