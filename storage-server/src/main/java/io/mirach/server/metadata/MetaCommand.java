@@ -211,7 +211,7 @@ public sealed interface MetaCommand
      */
     MetaTransition apply(MetaState state, ClusterImage image);
 
-    /** The level that must be in force before a leader logs this. Apply never asks for it. */
+    /** The level that must be in force before a leader logs this. */
     default int level() {
         return 0;
     }

@@ -175,9 +175,9 @@ class DescribedApiIT {
                 .hasMessageContaining("VOLUME_EXISTS");
 
         var larger = Map.of("sizeBytes", 16L << 30);
-        assertThatThrownBy(() -> client.call("Volumes.resizeVolume", "db", larger, "999999"))
+        assertThatThrownBy(() -> client.call("Volumes.resizeVolume", "db", larger, null, "999999"))
                 .hasMessageContaining("PRECONDITION_FAILED");
-        client.call("Volumes.resizeVolume", "db", larger, db.get("id").asText());
+        client.call("Volumes.resizeVolume", "db", larger, null, db.get("id").asText());
         await().atMost(ClosedCluster.SOON)
                 .until(() -> cluster.admin().volume("db").sizeBytes() == 16L << 30);
     }

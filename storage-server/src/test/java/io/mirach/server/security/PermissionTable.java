@@ -14,6 +14,7 @@ import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.alert.AlertCalls;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.disk.DiskEncryptionCalls;
+import io.mirach.admin.doubt.DoubtCalls;
 import io.mirach.admin.key.MasterKeyCalls;
 import io.mirach.admin.move.MoveClient;
 import io.mirach.admin.pool.PoolClient;
@@ -164,6 +165,7 @@ final class PermissionTable {
                         MoveClient.class,
                         MasterKeyCalls.class,
                         DiskEncryptionCalls.class,
+                        DoubtCalls.class,
                         AlertCalls.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));
