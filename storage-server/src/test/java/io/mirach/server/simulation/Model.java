@@ -506,9 +506,10 @@ final class Model {
                     content.snapshots.values().stream()
                             .filter(
                                     each ->
-                                            each.sealedAtIndexOf.getOrDefault(
-                                                            group.id(), Long.MAX_VALUE)
-                                                    > survived)
+                                            old.isEmpty()
+                                                    || each.sealedAtIndexOf.getOrDefault(
+                                                                    group.id(), Long.MAX_VALUE)
+                                                            > survived)
                             .forEach(each -> each.lose(block, tick()));
                 }
             }
