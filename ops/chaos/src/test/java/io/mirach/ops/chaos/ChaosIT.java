@@ -39,7 +39,7 @@ class ChaosIT {
     private static final int FURTHER_FAULTS = 3;
     // Only ops/testing/check-release has the nodes, or the time, for these.
     private static final String MORE_NODES = "lose-zone,lose-two,drain";
-    private static final String MINUTES = "bad-sector,flip-store,pg-recover";
+    private static final String MINUTES = "bad-sector,flip-store,pg-recover,kill-catch-up";
     // Java reads once where host names come from, and other tests share this JVM.
     private static final String NEEDS_OWN_JVM = "slow-dns";
 
