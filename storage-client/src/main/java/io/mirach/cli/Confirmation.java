@@ -3,6 +3,7 @@ package io.mirach.cli;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.BufferedReader;
+import java.io.Console;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
@@ -22,11 +23,16 @@ public final class Confirmation {
         err.flush();
         String answer;
         try {
-            // Not closed: it is the process's.
+            // After a prompt for a secret, the console holds what was typed ahead.
+            Console console = System.console();
             answer =
-                    new BufferedReader(
-                                    new InputStreamReader(context.input(), StandardCharsets.UTF_8))
-                            .readLine();
+                    context.terminal() && console != null
+                            ? console.readLine()
+                            // Not closed: it is the process's.
+                            : new BufferedReader(
+                                            new InputStreamReader(
+                                                    context.input(), StandardCharsets.UTF_8))
+                                    .readLine();
         } catch (IOException e) {
             answer = null;
         }
