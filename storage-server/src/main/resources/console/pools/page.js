@@ -83,8 +83,8 @@ const createPool = action("Create pool", "ADMINISTER", () => ({
     const options = {
       class: deviceClass,
       replicas,
-      domain,
-      "leading-zone": zone,
+      "failure-domain": domain,
+      "leader-zone": zone,
       "placement-groups": settings.placementGroups?.toString(),
       "max-bytes": quota && writeSize(readSize(quota)),
     };

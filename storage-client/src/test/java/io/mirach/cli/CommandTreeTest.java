@@ -108,7 +108,7 @@ class CommandTreeTest {
     @Test
     void onlyTheNamedCommandIsBuilt() {
         assertThat(builtFor("status", "--help")).containsExactly("status");
-        assertThat(builtFor("levelling")).containsExactly("rebalance", "levelling");
+        assertThat(builtFor("run")).containsExactly("start", "run");
         assertThat(builtFor("start")).containsExactly("start", "run");
         CommandLine node =
                 MirachCli.commandLineFor(

@@ -65,7 +65,7 @@ class UnwrittenOutputTest extends CliOnFakeServer {
                 "volume ls -o yaml",
                 "volume ls --curl",
                 "volume ls --watch",
-                "volume rm vm1 --dry-run --now --curl",
+                "volume rm vm1 --dry-run --permanent --curl",
                 "help exit-codes",
                 "--help",
                 "volume --help",

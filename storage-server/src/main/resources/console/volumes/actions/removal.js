@@ -26,10 +26,10 @@ export const deleteVolumes = (volumes, next) =>
     fields: [may("PURGE") && { name: "now", title: "Delete permanently, bypassing the trash", kind: "box" }],
     plan: ({ now }) => ({
       orders: ordersFor(volumes, ({ name, id, snapshots }) => {
-        const flags = { "with-snapshots": snapshots > 0, now: !!now };
+        const flags = { "with-snapshots": snapshots > 0 };
         return order(
-          mirach("volume rm", [name], flags),
-          destructive(name, remove(v1`/volumes/${name}` + queryOf(flags), id)),
+          mirach("volume rm", [name], { ...flags, permanent: !!now }),
+          destructive(name, remove(v1`/volumes/${name}` + queryOf({ ...flags, now: !!now }), id)),
         );
       }),
       loss: {

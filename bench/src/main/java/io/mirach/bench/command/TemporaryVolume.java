@@ -50,7 +50,7 @@ final class TemporaryVolume {
     /** Commands for a user. */
     String removalByHand() {
         String withdrawal = forHost ? "mirach detach " + name + " --host " + host + "; " : "";
-        return withdrawal + "mirach detach " + name + "; mirach volume rm " + name + " --now";
+        return withdrawal + "mirach detach " + name + "; mirach volume rm " + name + " --permanent";
     }
 
     /** Returns once every placement group knows it. */

@@ -56,17 +56,9 @@ class CommandNamesTest {
         "node rm, node remove",
         "pool rm, pool remove",
         "standby failover, standby promote",
-        "levelling status, rebalance show",
-        "can-lose, ok-to-stop",
-        "node maintain, node maintenance",
-        "cluster secure, cluster enable-tls",
-        "cluster close, cluster enforce-auth",
-        "cluster reopen, cluster relax-auth",
-        "backup now, backup create",
-        "backup sweep, backup prune",
-        "key erasures, key shredded",
+        "rebalance status, rebalance show",
     })
-    void usualVerbsAndEarlierNamesWork(String typed, String command) {
+    void usualVerbsWork(String typed, String command) {
         assertThat(run(0, typed + " --help")).startsWith("Usage: mirach " + command + " ");
     }
 

@@ -23,7 +23,6 @@ final class ClosingCommands {
 
     @Command(
             name = "enable-tls",
-            aliases = "secure",
             description = {
                 "Create a CA and enable TLS in a cluster without authentication.",
                 "Unauthenticated clients keep full access until you run 'mirach"
@@ -55,7 +54,6 @@ final class ClosingCommands {
 
     @Command(
             name = "enforce-auth",
-            aliases = "close",
             description = {
                 "Require authentication from all clients.",
                 "From then on, the cluster rejects clients without a key or token."
@@ -95,7 +93,6 @@ final class ClosingCommands {
 
     @Command(
             name = "relax-auth",
-            aliases = "reopen",
             description = {
                 "Give unauthenticated clients full access again.",
                 "Run this command as root on a node."

@@ -158,7 +158,7 @@ final class MachineCommands {
         List<String> projects = List.of();
 
         @Option(
-                names = {"--orders-of", "--restrict-to-project"},
+                names = "--restrict-to-project",
                 paramLabel = "PROJECT",
                 description =
                         "Let the gateway access only those volumes of this project that are"

@@ -74,7 +74,6 @@ final class BackupCommands {
 
     @Command(
             name = "create",
-            aliases = "now",
             description = {
                 "Back up a volume now, with the other volumes of its schedule.",
                 "The retention rule with the shortest interval determines how long"
@@ -196,7 +195,6 @@ final class BackupCommands {
 
     @Command(
             name = "prune",
-            aliases = "sweep",
             description = {
                 "Run a backup store's daily garbage collection now.",
                 "One run marks the objects that no backup needs, and the next run"

@@ -16,7 +16,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mirach can-lose}. */
 @Command(
         name = "ok-to-stop",
-        aliases = "can-lose",
         description = {
             "Check whether a node can safely be stopped or lost now.",
             "Exits with 0 only if every group would stay available without the"

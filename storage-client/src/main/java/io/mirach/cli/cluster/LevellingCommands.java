@@ -24,7 +24,6 @@ import picocli.CommandLine.Option;
 /** {@code mirach levelling}. */
 @Command(
         name = "rebalance",
-        aliases = "levelling",
         description = {
             "Show, pause and resume rebalancing.",
             "Rebalancing moves replicas between disks, and parts of volumes between placement groups, so that all disks fill evenly."

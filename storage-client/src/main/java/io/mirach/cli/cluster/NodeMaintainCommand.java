@@ -21,7 +21,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mirach node maintain}. */
 @Command(
         name = "maintenance",
-        aliases = "maintain",
         description = {
             "Put a node into maintenance mode for a limited time.",
             "During maintenance, the node's replicas are not rebuilt elsewhere"

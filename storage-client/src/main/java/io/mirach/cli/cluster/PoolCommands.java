@@ -47,7 +47,7 @@ public final class PoolCommands {
         Optional<String> deviceClass = Optional.empty();
 
         @Option(
-                names = {"--domain", "--failure-domain"},
+                names = "--failure-domain",
                 paramLabel = "node|rack|zone",
                 description =
                         "The failure domain across which replicas are spread. Default for a"
@@ -55,7 +55,7 @@ public final class PoolCommands {
         Optional<Pool.Domain> domain = Optional.empty();
 
         @Option(
-                names = {"--leading-zone", "--leader-zone"},
+                names = "--leader-zone",
                 paramLabel = "ZONE",
                 description = "The preferred zone for placement group leaders, or '' for any zone.")
         Optional<String> leadingZone = Optional.empty();

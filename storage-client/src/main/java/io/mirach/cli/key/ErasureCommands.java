@@ -21,7 +21,6 @@ final class ErasureCommands {
 
     @Command(
             name = "shredded",
-            aliases = "erasures",
             description = "List completed and pending crypto-shredding operations.",
             footer = {"", "Example:", "  mirach key shredded"})
     static final class Ls extends ReadCommand<List<ErasureView>> {

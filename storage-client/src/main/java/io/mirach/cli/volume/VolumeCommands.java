@@ -371,7 +371,7 @@ public final class VolumeCommands {
         boolean keepSnapshots;
 
         @Option(
-                names = {"--now", "--permanent"},
+                names = "--permanent",
                 description =
                         "Delete the volumes permanently, bypassing the trash. This cannot be undone.")
         boolean now;

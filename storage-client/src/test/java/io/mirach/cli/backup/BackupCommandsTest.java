@@ -103,8 +103,8 @@ class BackupCommandsTest extends CliOnFakeServer {
                 .on("GET " + CHAINS, List.of(scheduled(1, Optional.empty())))
                 .on("GET " + CHAINS, List.of(ended(ID)));
 
-        assertThat(mirach("backup now vm").out()).contains("has backup 1");
-        assertThat(mirach("backup now vm").err()).contains("ended before its backup was done");
+        assertThat(mirach("backup create vm").out()).contains("has backup 1");
+        assertThat(mirach("backup create vm").err()).contains("ended before its backup was done");
     }
 
     @Test
@@ -184,7 +184,7 @@ class BackupCommandsTest extends CliOnFakeServer {
                 .on("GET " + CHAIN, scheduled(2, Optional.empty()))
                 .on("GET " + CHAIN, scheduled(3, Optional.empty()));
 
-        CliRun now = mirach("backup now vm");
+        CliRun now = mirach("backup create vm");
 
         assertThat(now.err()).contains("30 s left");
         assertThat(now.out()).startsWith("paris/vm has backup 3");
@@ -194,7 +194,7 @@ class BackupCommandsTest extends CliOnFakeServer {
     void aProblemThatLastsEndsTheWait() {
         layOut("worker");
         server.on("GET " + CHAIN, scheduled(1, FULL));
-        assertThat(mirach("backup now vm").err())
+        assertThat(mirach("backup create vm").err())
                 .contains("STORE_FAILED", "keeps trying: the store is full", "remedy: free space");
     }
 
@@ -202,7 +202,7 @@ class BackupCommandsTest extends CliOnFakeServer {
     void nobodyWaitsForEverWithoutAWorker() {
         layOut();
         server.on("GET " + CHAIN, scheduled(1, Optional.empty()));
-        assertThat(mirach("backup now vm").err()).contains("NO_BACKUP_WORKER");
+        assertThat(mirach("backup create vm").err()).contains("NO_BACKUP_WORKER");
     }
 
     @Test

@@ -118,7 +118,7 @@ class NodeCommandsTest extends CliOnFakeServer {
     @Test
     void maintenanceIsRefusedWhileTheNodeCannotBeMissed() {
         server.on("GET /v1/nodes/node-4/loss", UNSAFE);
-        CliRun run = run("node", "maintain", "node-4", "--for", "30m");
+        CliRun run = run("node", "maintenance", "node-4", "--for", "30m");
         assertThat(run.exitCode()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(run.err())
                 .contains("pg1 would have 1 current members up, and needs 2")
@@ -132,7 +132,7 @@ class NodeCommandsTest extends CliOnFakeServer {
                 .on("GET /v1/nodes/node-4/loss", new LossView("node-4", true, 1, List.of()))
                 .on("GET /v1/nodes/node-4/loss", SAFE)
                 .on("POST /v1/nodes/node-4/duty", node(NodeDuty.State.IN_SERVICE, 1_800_000, 1));
-        assertThat(run("node", "maintain", "node-4", "--for", "30m"))
+        assertThat(run("node", "maintenance", "node-4", "--for", "30m"))
                 .isEqualTo(
                         new CliRun(
                                 0,
@@ -144,7 +144,7 @@ class NodeCommandsTest extends CliOnFakeServer {
     @Test
     void timesThatAreNoneAreRefusedBeforeTheClusterIsAsked() {
         for (String time : new String[] {"0m", "soon", "5", "-1s", "1.5h"}) {
-            CliRun run = run("node", "maintain", "node-4", "--for=" + time);
+            CliRun run = run("node", "maintenance", "node-4", "--for=" + time);
             assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE.number());
             assertThat(run.err()).contains("--for: not a time: '" + time + "'");
         }
@@ -154,9 +154,9 @@ class NodeCommandsTest extends CliOnFakeServer {
     @Test
     void canLoseAnswersByItsExitCode() {
         server.on("GET /v1/nodes/node-4/loss", SAFE).on("GET /v1/nodes/node-4/loss", UNSAFE);
-        assertThat(run("can-lose", "node-4"))
+        assertThat(run("ok-to-stop", "node-4"))
                 .isEqualTo(new CliRun(0, "yes: its only group is served without it\n", ""));
-        CliRun no = run("can-lose", "node-4");
+        CliRun no = run("ok-to-stop", "node-4");
         assertThat(no.exitCode()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(no.out()).isEqualTo("no: pg1 would have 1 current members up, and needs 2\n");
     }
@@ -166,7 +166,7 @@ class NodeCommandsTest extends CliOnFakeServer {
         server.on(
                 "GET /v1/nodes/node-4/loss",
                 new LossView("node-4", false, 0, List.of(new LossView.Group(1, 0, 2))));
-        CliRun no = run("can-lose", "node-4");
+        CliRun no = run("ok-to-stop", "node-4");
         assertThat(no.exitCode()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(no.out()).startsWith("no: pg1 ").contains("changing its leader");
     }

@@ -41,7 +41,7 @@ class PoolCommandsTest extends CliOnFakeServer {
                                         "fast",
                                         "--class=nvme",
                                         "--replicas=5",
-                                        "--domain=zone",
+                                        "--failure-domain=zone",
                                         "--placement-groups=auto",
                                         "--max-bytes=none")
                                 .out())
@@ -81,11 +81,11 @@ class PoolCommandsTest extends CliOnFakeServer {
                                 6L << 30,
                                 Optional.empty()));
 
-        assertThat(run("levelling", "show").out().lines())
+        assertThat(run("rebalance", "show").out().lines())
                 .containsExactly(
                         "rebalancing: 1 moving, 2 waiting; 5 GiB left, done in about 3 min",
                         "  pg7 from a /1 to b /2: 1 GiB of 2 GiB left");
-        assertThat(run("levelling", "pause", "--now").out()).startsWith("rebalancing: paused");
+        assertThat(run("rebalance", "pause", "--now").out()).startsWith("rebalancing: paused");
         assertThat(sent()).contains("STOPPED");
     }
 }

@@ -31,7 +31,7 @@ class TrashCommandsTest extends CliOnFakeServer {
                 .isEqualTo(
                         new CliRun(
                                 0, "deleted volume vm1; to undo: mirach trash restore vm1\n", ""));
-        assertThat(run("volume", "rm", "vm2", "--now"))
+        assertThat(run("volume", "rm", "vm2", "--permanent"))
                 .isEqualTo(new CliRun(0, "deleted volume vm2 permanently\n", ""));
     }
 

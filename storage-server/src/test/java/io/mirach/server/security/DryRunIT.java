@@ -318,12 +318,12 @@ class DryRunIT {
         exits(0, "detach base --force");
         exits(0, "snapshot create base@one");
         exits(0, "volume clone base@one child");
-        exits(4, "volume rm base child --now --with-snapshots");
-        exits(0, "volume rm child base --now --with-snapshots");
+        exits(4, "volume rm base child --permanent --with-snapshots");
+        exits(0, "volume rm child base --permanent --with-snapshots");
         exits(0, "volume create twice --size 8MiB");
         exits(5, "volume rm twice twice");
         exits(0, "trash purge --all");
-        exits(2, "node maintain node-1 --for 30d --force");
+        exits(2, "node maintenance node-1 --for 30d --force");
     }
 
     private void exits(int code, String command) {

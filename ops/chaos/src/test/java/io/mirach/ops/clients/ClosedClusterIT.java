@@ -468,7 +468,7 @@ class ClosedClusterIT {
 
     private void aGuestInPlainTextHoldsUpTheClosingUnlessForced() {
         String uri = "nbd://" + HOST + ":10809/far";
-        asRoot(1, "cluster reopen");
+        asRoot(1, "cluster relax-auth");
         mirach("attach far --gateway hv").run(LIMIT);
         // A call without a token keeps the cluster open until the gateway has told of its guest.
         mirach("volume ls --endpoint " + HOST + ":7410")
@@ -478,11 +478,11 @@ class ClosedClusterIT {
 
         await().atMost(LIMIT)
                 .until(
-                        () -> refused(mirach("cluster close")),
+                        () -> refused(mirach("cluster enforce-auth")),
                         output -> output.contains("gateway hv has 1 NBD connection"));
         assertThat(guest.output()).doesNotContain("write failed");
 
-        mirach("cluster close --force").run(LIMIT);
+        mirach("cluster enforce-auth --force").run(LIMIT);
 
         await().atMost(LIMIT).until(guest::output, output -> output.contains("write failed"));
         assertThat(refused(inHost("nbdinfo", "--size", uri))).contains("TLS");

@@ -163,7 +163,7 @@ abstract class ProtectedBackupCases {
 
         write("db", 1000);
         assertThat(proxy.requests).isEmpty();
-        site.mirach("backup now db");
+        site.mirach("backup create db");
         List<CountingProxy.Request> all = List.copyOf(proxy.requests);
         assertThat(all.stream().mapToInt(CountingProxy.Request::bodyBytes).sum())
                 .isBetween(1000 * BLOCK_BYTES, 4608 << 10);
@@ -178,7 +178,7 @@ abstract class ProtectedBackupCases {
     private void aStoreThatIsAwayGivesAWarningAndIsCaughtUp() {
         proxy.away = true;
         write("files", 10);
-        site.mirach("backup now files --no-wait");
+        site.mirach("backup create files --no-wait");
         eventually(
                 () ->
                         assertThat(site.attempt("status").output())
@@ -298,7 +298,7 @@ abstract class ProtectedBackupCases {
     private void aProjectIsShreddedOnceNoWorkerHasItsKey() {
         String shred = "project shred default --yes --dir ~/proof --keys ~/keys-";
         assertThat(site.refused(shred + "one")).contains("can still use");
-        assertThat(site.mirach("key erasures")).contains("unfinished");
+        assertThat(site.mirach("key shredded")).contains("unfinished");
         site.mirach(shred + "two");
         assertThat(site.mirach("key ls"))
                 .contains("shredded")

@@ -139,7 +139,7 @@ class TwoSitesIT {
         put(parts.get(1), other);
         assertNothingIsRestored("BACKUP_DAMAGED");
         assertThat(first.refused("backup verify vm")).contains("BACKUP_DAMAGED");
-        first.mirach("backup now vm");
+        first.mirach("backup create vm");
 
         assertThat(first.mirach("backup verify vm")).contains("is sound");
     }
@@ -154,12 +154,12 @@ class TwoSitesIT {
 
         Path away = Files.move(mount, temp.resolve("away"));
         Files.createDirectory(mount);
-        first.mirach("backup sweep small --no-wait");
+        first.mirach("backup prune small --no-wait");
         await().until(() -> first.chainOf("small").upkeepProblem().isPresent());
         assertThat(first.mirach("backup ls")).contains("STORE_FAILED", "remedy");
         assertThat(mount).isEmptyDirectory();
         Files.move(away, mount, StandardCopyOption.REPLACE_EXISTING);
-        first.mirach("backup sweep small");
+        first.mirach("backup prune small");
         assertThat(first.mirach("backup verify small")).contains("is sound");
     }
 
@@ -238,7 +238,7 @@ class TwoSitesIT {
 
     private void failBack() {
         second.write("db-data", 6 * MIB, noise(2));
-        second.mirach("backup now db-data");
+        second.mirach("backup create db-data");
         first.cluster.heal();
         await().until(() -> first.cluster.attempt("status").output().contains("SPLIT_BRAIN"));
         first.write("db-log", 0, noise(1));
