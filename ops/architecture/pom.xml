@@ -11,7 +11,7 @@
   </parent>
   <artifactId>mirach-architecture</artifactId>
   <name>Mirach: which package may know which</name>
-  <description>Tests of all modules together: ArchUnit, japicmp, and what messages name. Nothing depends on it.</description>
+  <description>Tests of all modules together: ArchUnit, and what messages name. Nothing depends on it.</description>
 
   <dependencies>
     <dependency>
@@ -27,12 +27,6 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.github.siom79.japicmp</groupId>
-      <artifactId>japicmp</artifactId>
-      <version>0.27.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -23,7 +23,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class AdminClientTest {
     private static final ClusterView UNINITIALISED =
-            new ClusterView(Optional.empty(), false, Optional.empty(), 0, List.of(), List.of());
+            new ClusterView(
+                    Optional.empty(),
+                    false,
+                    Optional.empty(),
+                    0,
+                    List.of(),
+                    List.of(),
+                    Optional.empty());
     private static final CreateVolumeRequest VM1 = new CreateVolumeRequest("vm1", 1 << 20, 0);
 
     private FakeAdminServer first;

@@ -9,8 +9,10 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.IoLimits;
 import io.mirach.model.NodeDuty;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.Json;
 import java.io.IOException;
 import java.util.List;
@@ -55,7 +57,7 @@ class ExplainCommandTest extends CliOnFakeServer {
                 OptionalLong.empty(),
                 Volume.State.AVAILABLE,
                 1000,
-                false,
+                VolumeOptions.DEFAULT,
                 List.of(1),
                 List.of(),
                 List.of(),
@@ -63,6 +65,10 @@ class ExplainCommandTest extends CliOnFakeServer {
                 limits,
                 Optional.empty(),
                 VolumeLabels.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Pool.DEFAULT,
                 Optional.empty(),
                 Optional.empty());
     }
@@ -161,7 +167,9 @@ class ExplainCommandTest extends CliOnFakeServer {
                 0,
                 List.of("vm1"),
                 List.of(),
-                httpAddress);
+                httpAddress,
+                List.of(),
+                false);
     }
 
     private static String atGateway(int writes, double seconds, double waited) {

@@ -54,8 +54,8 @@ class ForeignTextTest extends CliOnFakeServer {
         for (String bad : List.of(FORGING, "h".repeat(5000))) {
             for (Gateway gateway :
                     List.of(
-                            new Gateway("g", bad, List.of()),
-                            new Gateway("g", "h", List.of(bad)))) {
+                            new Gateway("g", bad, List.of(), List.of()),
+                            new Gateway("g", "h", List.of(bad), List.of()))) {
                 assertThatThrownBy(
                                 () ->
                                         new RegisterGateway(

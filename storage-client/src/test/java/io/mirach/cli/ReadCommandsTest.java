@@ -39,7 +39,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                     21_400,
                     "",
                     Optional.empty(),
-                    List.of("nbd://127.0.0.1:10809/demo"));
+                    List.of("nbd://127.0.0.1:10809/demo"),
+                    Optional.empty());
     private static final GatewayView GATEWAY =
             new GatewayView(
                     "gw",
@@ -48,7 +49,10 @@ class ReadCommandsTest extends CliOnFakeServer {
                     GatewayView.State.UP,
                     900,
                     List.of("demo"),
-                    List.of(new EndedExport("old", "FENCED: taken over")));
+                    List.of(new EndedExport("old", "FENCED: taken over")),
+                    Optional.empty(),
+                    List.of(),
+                    false);
 
     private static NodeSummary node(String name, NodeSummary.State state, long lastSeenMs) {
         return new NodeSummary(
@@ -73,7 +77,7 @@ class ReadCommandsTest extends CliOnFakeServer {
                 Optional.of(ID),
                 Optional.of("node-1"),
                 41,
-                new StatusView.Capacity(60L << 30, 3L << 30, 50L << 30),
+                new StatusView.Capacity(60L << 30, 3L << 30, 50L << 30, Optional.empty()),
                 List.of(NODE_1, NODE_2),
                 new StatusView.PgCounts(
                         3,
@@ -83,7 +87,12 @@ class ReadCommandsTest extends CliOnFakeServer {
                         Optional.of(new StatusView.Copying(1, 2, 1L << 30, 3L << 30, 180))),
                 new StatusView.VolumeCounts(1, 1, 10L << 30),
                 List.of(GATEWAY),
-                List.of(DEMO));
+                List.of(DEMO),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     @Test
@@ -188,7 +197,7 @@ class ReadCommandsTest extends CliOnFakeServer {
         server.on(
                 "GET /v1/df",
                 new DfView(
-                        new StatusView.Capacity(20L << 30, 9L << 30, 5L << 30),
+                        new StatusView.Capacity(20L << 30, 9L << 30, 5L << 30, Optional.empty()),
                         10L << 30,
                         List.of(
                                 new DfView.Row(
@@ -207,7 +216,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                                         10L << 30,
                                         5L << 30,
                                         0,
-                                        DfView.Fill.FULL))));
+                                        DfView.Fill.FULL,
+                                        Optional.empty()))));
         assertThat(run("df").out())
                 .isEqualTo(
                         """
@@ -254,7 +264,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                                                 Optional.empty(),
                                                 Optional.empty(),
                                                 false,
-                                                PgView.Damage.NONE),
+                                                PgView.Damage.NONE,
+                                                Optional.empty()),
                                         new PgView.Member(
                                                 "node-2",
                                                 ID,
@@ -265,7 +276,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                                                 Optional.empty(),
                                                 Optional.empty(),
                                                 false,
-                                                PgView.Damage.NONE),
+                                                PgView.Damage.NONE,
+                                                Optional.empty()),
                                         new PgView.Member(
                                                 "node-3",
                                                 ID,
@@ -276,7 +288,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                                                 Optional.empty(),
                                                 Optional.empty(),
                                                 false,
-                                                PgView.Damage.NONE),
+                                                PgView.Damage.NONE,
+                                                Optional.empty()),
                                         new PgView.Member(
                                                 "node-7",
                                                 ID,
@@ -290,10 +303,12 @@ class ReadCommandsTest extends CliOnFakeServer {
                                                                 43L << 20,
                                                                 100L << 20,
                                                                 12L << 20,
-                                                                200)),
+                                                                200,
+                                                                Optional.empty())),
                                                 Optional.empty(),
                                                 false,
-                                                PgView.Damage.NONE),
+                                                PgView.Damage.NONE,
+                                                Optional.empty()),
                                         new PgView.Member(
                                                 "node-4",
                                                 ID,
@@ -304,7 +319,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                                                 Optional.empty(),
                                                 Optional.empty(),
                                                 false,
-                                                PgView.Damage.NONE),
+                                                PgView.Damage.NONE,
+                                                Optional.empty()),
                                         new PgView.Member(
                                                 "node-6",
                                                 ID,
@@ -315,7 +331,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                                                 Optional.empty(),
                                                 Optional.of("entry 5 is damaged"),
                                                 false,
-                                                PgView.Damage.NONE),
+                                                PgView.Damage.NONE,
+                                                Optional.empty()),
                                         new PgView.Member(
                                                 "node-5",
                                                 ID,
@@ -326,13 +343,17 @@ class ReadCommandsTest extends CliOnFakeServer {
                                                 Optional.empty(),
                                                 Optional.empty(),
                                                 false,
-                                                PgView.Damage.NONE)),
+                                                PgView.Damage.NONE,
+                                                Optional.empty())),
                                 Optional.empty(),
                                 new PgView.Scrub(
                                         clock.currentTimeMs() - 3 * 86_400_000L,
                                         true,
                                         OptionalInt.empty(),
-                                        Optional.empty()))));
+                                        Optional.empty()),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty())));
         assertThat(run("pg", "ls").out())
                 .isEqualTo(
                         """
@@ -418,7 +439,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                 expiresInMs,
                 revokedBecause,
                 Optional.ofNullable(migration),
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     @Test
@@ -431,7 +453,8 @@ class ReadCommandsTest extends CliOnFakeServer {
                         Optional.of("node-2"),
                         3,
                         List.of("node-1", "node-2"),
-                        List.of(NODE_1)));
+                        List.of(NODE_1),
+                        Optional.empty()));
         assertThat(run("cluster", "show").out())
                 .contains("metadata     node-1, node-2 (leader)\n", "map version  3\n");
     }

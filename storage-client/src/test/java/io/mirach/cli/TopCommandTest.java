@@ -73,7 +73,8 @@ class TopCommandTest extends CliOnFakeServer {
                 "nqn.s",
                 new UUID(0, 0),
                 List.of(),
-                List.of(path));
+                List.of(path),
+                false);
     }
 
     @BeforeEach

@@ -32,7 +32,7 @@ class AdvertisingTest {
                         false,
                         NbdLimits.DEFAULT,
                         Duration.ZERO,
-                        new LoopConfig(1),
+                        new LoopConfig(1, LoopConfig.DEFAULT_BUSY_POLL),
                         Duration.ofSeconds(1),
                         Stream.of(advertise.split(" "))
                                 .filter(text -> !text.isEmpty())

@@ -5,14 +5,20 @@ import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.OpenSnapshot;
 import io.mirach.client.transport.RoundTrips;
+import io.mirach.model.AccessTable;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
+import io.mirach.model.GroupTable;
+import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
+import io.mirach.model.Lifecycle;
 import io.mirach.model.Migration;
+import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Protection;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Slot;
 import io.mirach.model.Snapshot;
@@ -20,6 +26,8 @@ import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeOptions;
+import io.mirach.model.VolumeTable;
 import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -87,7 +95,14 @@ final class FakeCluster implements MirachClient {
                         Collections.nCopies(Slot.COUNT, new PlacementGroupId(1)),
                         new LayerId(1),
                         Volume.State.AVAILABLE,
-                        0));
+                        0,
+                        VolumeOptions.DEFAULT,
+                        List.of(),
+                        Optional.empty(),
+                        IoLimits.NONE,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Lifecycle.NEW));
         contents.put(name, newContent(name, false));
         publish();
     }
@@ -109,7 +124,17 @@ final class FakeCluster implements MirachClient {
 
     synchronized void order(String volume, String gateway, Attachment.Mode mode) {
         VolumeId id = idOf(volume);
-        access.put(id, accessTo(id).withExport(new Export(id, gateway, mode, ++lastOrder)));
+        access.put(
+                id,
+                accessTo(id)
+                        .withExport(
+                                new Export(
+                                        id,
+                                        gateway,
+                                        mode,
+                                        ++lastOrder,
+                                        Optional.empty(),
+                                        Optional.empty())));
         publish();
     }
 
@@ -142,7 +167,8 @@ final class FakeCluster implements MirachClient {
                                                 "hash",
                                                 Attachment.State.LIVE,
                                                 0,
-                                                ""))));
+                                                "",
+                                                Optional.empty()))));
         publish();
     }
 
@@ -160,12 +186,14 @@ final class FakeCluster implements MirachClient {
                         ++version,
                         new UUID(0, 1),
                         new UUID(0, 2),
-                        new ReplicaSet(0, List.of()),
+                        new ReplicaSet(0, List.of(), Optional.empty()),
+                        NodeTable.of(Map.of()),
+                        GroupTable.of(Map.of()),
+                        VolumeTable.of(volumes),
+                        AccessTable.of(access),
                         Map.of(),
                         Map.of(),
-                        volumes,
-                        access,
-                        Map.of());
+                        Optional.empty());
         newest = image;
         listeners.forEach(listener -> listener.accept(image));
     }
@@ -311,7 +339,20 @@ final class FakeCluster implements MirachClient {
         Volume before = volumes.get(idOf(volume));
         LayerId sealed = before.head();
         List<Snapshot> snapshots = new ArrayList<>(before.snapshots());
-        snapshots.add(new Snapshot(sealed.value(), name, sealed, before.sizeBytes() / 2, state, 0));
+        snapshots.add(
+                new Snapshot(
+                        sealed.value(),
+                        name,
+                        sealed,
+                        before.sizeBytes() / 2,
+                        state,
+                        0,
+                        Optional.empty(),
+                        Protection.NONE,
+                        false,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
         volumes.put(
                 before.id(),
                 before.with(new LayerId(1000 + nextId++), snapshots, Optional.empty()));

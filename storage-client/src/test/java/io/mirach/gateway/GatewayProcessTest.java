@@ -58,7 +58,7 @@ class GatewayProcessTest {
                 true,
                 NbdLimits.DEFAULT,
                 GatewayConfig.DEFAULT_IO_TIMEOUT,
-                new LoopConfig(1),
+                new LoopConfig(1, LoopConfig.DEFAULT_BUSY_POLL),
                 Duration.ofSeconds(5),
                 List.of(),
                 httpAddress,

@@ -120,6 +120,7 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
                 new UUID(1, 2),
                 List.of(new HostOrder.Path("a", false), new HostOrder.Path("b", true)),
                 List.of(addresses),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -1,5 +1,6 @@
 package io.mirach.server;
 
+import static io.mirach.server.TestRecords.nbdGateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,7 +18,6 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Attachment.Mode;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
-import io.mirach.model.Gateway;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -335,11 +335,7 @@ class AttachmentIT {
                             cluster.admin()
                                     .export(
                                             newVolume(),
-                                            new ExportRequest(
-                                                    Optional.empty(),
-                                                    Mode.READ_WRITE,
-                                                    false,
-                                                    Optional.empty()))
+                                            new ExportRequest(Optional.empty(), Mode.READ_WRITE))
                                     .gateway())
                     .isEqualTo("here");
             assertFails(removal("here", false), ErrorCode.CONFLICT);
@@ -362,7 +358,7 @@ class AttachmentIT {
         caller.ask(
                         Opcode.REGISTER_GATEWAY,
                         new RegisterGateway(
-                                new Gateway(gateway, gateway + "-host", List.of()),
+                                nbdGateway(gateway, gateway + "-host", List.of()),
                                 List.of(),
                                 Optional.empty(),
                                 ClusterLevel.TOLD,

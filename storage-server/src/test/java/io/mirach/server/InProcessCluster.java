@@ -105,7 +105,7 @@ public final class InProcessCluster implements AutoCloseable {
                 store,
                 ChunkServiceConfig.defaults(),
                 NodeConfig.Replication.DEFAULT,
-                new LoopConfig(1),
+                new LoopConfig(1, LoopConfig.DEFAULT_BUSY_POLL),
                 AttachmentTerms.DEFAULT_TERM,
                 NodeConfig.DEFAULT_TRASH_KEEP,
                 List.of(),

@@ -1,14 +1,38 @@
 package io.mirach.server;
 
+import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.VerificationView;
+import io.mirach.model.AccessTable;
+import io.mirach.model.Attachment;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.DataDir;
+import io.mirach.model.Export;
+import io.mirach.model.Gateway;
+import io.mirach.model.GroupTable;
+import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
+import io.mirach.model.Lifecycle;
+import io.mirach.model.NodeDuty;
+import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Protection;
+import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
+import io.mirach.model.Sealing;
+import io.mirach.model.Snapshot;
+import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.StorageNode;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
+import io.mirach.model.VolumeTable;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.cluster.GroupOrder.OpenVolume;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeHeartbeat.Backfill;
@@ -22,6 +46,7 @@ import io.mirach.server.probation.ProbationReport;
 import io.mirach.server.probation.Ranks;
 import io.mirach.server.store.space.Room;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -31,6 +56,138 @@ import java.util.UUID;
 /** Records with defaults for the fields that most tests do not care about. */
 public final class TestRecords {
     private TestRecords() {}
+
+    /** Without projects and layout. */
+    public static ClusterImage bareImage(
+            long version,
+            UUID clusterId,
+            UUID metaGroupId,
+            ReplicaSet metaReplicas,
+            Map<String, StorageNode> nodes,
+            Map<PlacementGroupId, PlacementGroup> groups,
+            Map<VolumeId, Volume> volumes,
+            Map<VolumeId, VolumeAccess> access,
+            Map<String, Gateway> gateways) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                NodeTable.of(nodes),
+                GroupTable.of(groups),
+                VolumeTable.of(volumes),
+                AccessTable.of(access),
+                gateways,
+                Map.of(),
+                Optional.empty());
+    }
+
+    /** Without snapshots and limits. */
+    public static Volume bareVolume(
+            VolumeId id,
+            String name,
+            long sizeBytes,
+            int extentBytes,
+            List<PlacementGroupId> slots,
+            LayerId head,
+            Volume.State state,
+            long createdAtMs) {
+        return new Volume(
+                id,
+                name,
+                sizeBytes,
+                extentBytes,
+                slots,
+                head,
+                state,
+                createdAtMs,
+                VolumeOptions.DEFAULT,
+                List.of(),
+                Optional.empty(),
+                IoLimits.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                Lifecycle.NEW);
+    }
+
+    public static CreateVolumeRequest labelledVolume(String name, long size, VolumeLabels labels) {
+        return new CreateVolumeRequest(
+                name,
+                size,
+                0,
+                labels,
+                Optional.empty(),
+                Optional.empty(),
+                VolumeOptions.Change.NONE);
+    }
+
+    public static StorageNode nodeOf(
+            String name,
+            List<DataDir> dirs,
+            String nativeAddress,
+            String httpAddress,
+            String zone,
+            String rack,
+            Map<String, String> labels) {
+        return new StorageNode(
+                name, dirs, nativeAddress, httpAddress, zone, rack, labels, NodeDuty.FULL);
+    }
+
+    public static ReplicaSet replicaSetOf(long version, List<Replica> replicas) {
+        return new ReplicaSet(version, replicas, Optional.empty());
+    }
+
+    public static Gateway nbdGateway(String name, String host, List<String> uris) {
+        return new Gateway(name, host, uris, List.of());
+    }
+
+    public static Export exportOf(
+            VolumeId volume, String gateway, Attachment.Mode mode, long order) {
+        return new Export(volume, gateway, mode, order, Optional.empty(), Optional.empty());
+    }
+
+    public static Snapshot snapshotOf(
+            long id, String name, LayerId layer, long sizeBytes, Snapshot.State state, long atMs) {
+        return new Snapshot(
+                id,
+                name,
+                layer,
+                sizeBytes,
+                state,
+                atMs,
+                Optional.empty(),
+                Protection.NONE,
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    public static Sealing sealingOf(long snapshot, LayerId sealed, LayerId newHead) {
+        return new Sealing(snapshot, sealed, newHead, Optional.empty());
+    }
+
+    public static SnapshotSchedule scheduleWith(List<SnapshotSchedule.Rule> rules) {
+        return new SnapshotSchedule(rules, Optional.empty());
+    }
+
+    public static BackupStore backupStoreOf(
+            String name, String address, UUID id, boolean writable, boolean locks) {
+        return new BackupStore(name, address, id, writable, locks, Optional.empty());
+    }
+
+    public static Grant grantOf(
+            Role role, String name, List<String> projects, List<String> hosts, long expiresAtMs) {
+        return new Grant(
+                role,
+                name,
+                projects,
+                hosts,
+                expiresAtMs,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
+    }
 
     /** As a release of level 0 tells it. */
     public static NodeHeartbeat heartbeat(

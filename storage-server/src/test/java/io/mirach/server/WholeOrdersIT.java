@@ -8,6 +8,8 @@ import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.net.URI;
@@ -37,11 +39,12 @@ class WholeOrdersIT {
             VolumeView before = admin.volume("vm1");
             VolumeSettings settings =
                     new VolumeSettings(
-                            Optional.of(!before.strictReads()),
                             Optional.empty(),
                             Optional.of(
                                     new VolumeLabels.Change(
-                                            Optional.of("nobody"), Map.of(), List.of())));
+                                            Optional.of("nobody"), Map.of(), List.of())),
+                            VolumeOptions.Change.NONE.with(
+                                    VolumeOption.STRICT_READS, !before.strictReads()));
             assertThatThrownBy(() -> admin.changeVolume("vm1", settings))
                     .isInstanceOfSatisfying(
                             MirachException.class,

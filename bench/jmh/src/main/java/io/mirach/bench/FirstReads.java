@@ -94,7 +94,7 @@ public final class FirstReads {
     }
 
     private void fillImage() throws Exception {
-        admin.createVolume(CreateVolumeRequest.of(IMAGE, sizeBytes, 0));
+        admin.createVolume(new CreateVolumeRequest(IMAGE, sizeBytes, 0));
         HostOrderView order = order(IMAGE);
         try (NvmeHost host = connect(order)) {
             RequestPipeline writes = new RequestPipeline(8);
@@ -128,7 +128,7 @@ public final class FirstReads {
             // do.
             admin.cloneVolume(IMAGE, CloneRequest.of(name, Optional.empty(), Optional.empty()));
         } else {
-            admin.createVolume(CreateVolumeRequest.of(name, sizeBytes, 0));
+            admin.createVolume(new CreateVolumeRequest(name, sizeBytes, 0));
         }
         long createdNanos = System.nanoTime() - startNanos;
         HostOrderView order = order(name);

@@ -103,7 +103,7 @@ final class LoopbackCluster implements AutoCloseable {
 
     /** Creates a volume and attaches it. */
     AttachedVolume attachNew(String name, long sizeBytes) throws Exception {
-        admin.createVolume(CreateVolumeRequest.of(name, sizeBytes, 0));
+        admin.createVolume(new CreateVolumeRequest(name, sizeBytes, 0));
         return client.orElseThrow()
                 .attach(name, Attachment.Mode.READ_WRITE)
                 .get(STEP_LIMIT_SECONDS, TimeUnit.SECONDS);

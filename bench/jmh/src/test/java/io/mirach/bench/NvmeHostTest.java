@@ -57,6 +57,7 @@ class NvmeHostTest {
                     UUID.randomUUID(),
                     List.of(new HostOrder.Path("gateway", false)),
                     List.of(),
+                    Optional.empty(),
                     Optional.empty());
     private final OneOrder cluster = new OneOrder();
     private final Subsystem subsystem =

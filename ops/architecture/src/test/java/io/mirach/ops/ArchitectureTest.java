@@ -291,13 +291,8 @@ class ArchitectureTest {
     @ArchTest static final ArchRule onlyTestsReplaceTheScheduler = SchedulerRules.IS_NOT_REPLACED;
 
     @ArchTest
-    static void noConstructorOfAnInternalRecordOmitsAField(JavaClasses all) {
-        RecordConstructorsTest.noConstructorOfAnInternalRecordOmitsAField(all);
-    }
-
-    @ArchTest
-    static void releasedRecordsAreBuiltByTheirCanonicalConstructors(JavaClasses all) {
-        RecordConstructorsTest.releasedRecordsAreBuiltByTheirCanonicalConstructors(all);
+    static void onlyARequestHasAConstructorThatOmitsAField(JavaClasses all) {
+        RecordConstructorsTest.onlyARequestHasAConstructorThatOmitsAField(all);
     }
 
     @ArchTest

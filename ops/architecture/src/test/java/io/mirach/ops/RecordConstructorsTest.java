@@ -1,9 +1,9 @@
 package io.mirach.ops;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaConstructor;
@@ -11,23 +11,21 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
  * If a record gains a field and keeps its old constructor, code that copies the record still
- * compiles, and drops the field. {@link ArchitectureTest} applies both rules, since it has imported
+ * compiles, and drops the field. {@link ArchitectureTest} applies the rule, since it has imported
  * all classes already.
  */
 class RecordConstructorsTest {
-    private static final Predicate<JavaClass> RELEASED =
-            resideInAnyPackage("io.mirach.admin..", "io.mirach.client..", "io.mirach.model..");
+    private static final Predicate<JavaClass> REQUESTS =
+            resideInAnyPackage("io.mirach.admin..", "io.mirach.model..")
+                    .and(nameMatching(".*(Request|VolumeSettings|QuotaChange)"));
 
     record Grown(long size, boolean added) {
-        static final LongFunction<Grown> BY_SIZE = Grown::new;
-
         Grown(long size) {
             this(size, false);
         }
@@ -35,29 +33,18 @@ class RecordConstructorsTest {
         Grown(int size) {
             this((long) size);
         }
-
-        Grown doubled() {
-            return new Grown(2 * size);
-        }
     }
 
-    static void noConstructorOfAnInternalRecordOmitsAField(JavaClasses all) {
-        assertThat(omitting(all.stream().filter(RELEASED.negate())))
+    static void onlyARequestHasAConstructorThatOmitsAField(JavaClasses all) {
+        assertThat(omitting(all.stream().filter(REQUESTS.negate())))
                 .as("pass every field, or use a named factory")
                 .isEmpty();
     }
 
-    static void releasedRecordsAreBuiltByTheirCanonicalConstructors(JavaClasses all) {
-        assertThat(usesOfSecondary(all.stream().filter(RELEASED)))
-                .as("these constructors are only for programs built against earlier releases")
-                .isEmpty();
-    }
-
     @Test
-    void aShortConstructorItsCallAndItsReferenceAreFound() {
+    void aShortConstructorIsFound() {
         JavaClass grown = new ClassFileImporter().importClass(Grown.class);
         assertThat(omitting(Stream.of(grown))).hasSize(2);
-        assertThat(usesOfSecondary(Stream.of(grown))).hasSize(2);
     }
 
     private static List<String> omitting(Stream<JavaClass> types) {
@@ -66,15 +53,6 @@ class RecordConstructorsTest {
                 .filter(each -> !each.getParameters().isEmpty())
                 .filter(each -> each.getParameters().size() < fieldsOf(each).length)
                 .map(JavaConstructor::getFullName)
-                .toList();
-    }
-
-    private static List<String> usesOfSecondary(Stream<JavaClass> types) {
-        List<JavaConstructor> secondary = secondary(types).toList();
-        return secondary.stream()
-                .<JavaAccess<?>>flatMap(each -> each.getAccessesToSelf().stream())
-                .filter(use -> !secondary.contains(use.getOrigin()))
-                .map(JavaAccess::getDescription)
                 .toList();
     }
 

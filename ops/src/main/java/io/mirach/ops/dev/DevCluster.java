@@ -223,7 +223,7 @@ final class DevCluster {
                         .anyMatch(v -> v.name().equals(name) && v.state() != Volume.State.DELETING);
         if (!exists) {
             progress.tell("creating volume " + name + ", " + ByteSize.format(sizeBytes) + ", thin");
-            admin.createVolume(CreateVolumeRequest.of(name, sizeBytes, 0));
+            admin.createVolume(new CreateVolumeRequest(name, sizeBytes, 0));
         }
         await(
                 nodes,

@@ -127,7 +127,10 @@ class BackupSetupTest {
                                 state,
                                 Optional.of(sample),
                                 0,
-                                0)));
+                                0,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty())));
         assertThat(Files.exists(original)).isEqualTo(restored);
     }
 
@@ -143,7 +146,17 @@ class BackupSetupTest {
     }
 
     private KeyView view(String name, KeyView.State state) {
-        return new KeyView(name, "default", Optional.empty(), state, Optional.empty(), 0, 0);
+        return new KeyView(
+                name,
+                "default",
+                Optional.empty(),
+                state,
+                Optional.empty(),
+                0,
+                0,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static StoredKeyView chainUnder(String key) {
@@ -219,7 +232,9 @@ class BackupSetupTest {
     @Test
     void aStoreKeepsItsNameAndTakesNoOthers() throws IOException {
         List<BackupStore> known =
-                List.of(new BackupStore("paris", BUCKET, new UUID(1, 1), true, false));
+                List.of(
+                        new BackupStore(
+                                "paris", BUCKET, new UUID(1, 1), true, false, Optional.empty()));
         assertThat(access(BUCKET + "/", Map.of()).request(Optional.empty(), known).name())
                 .isEqualTo("paris");
         StoreAccess other = access(BUCKET + "/other", Map.of());

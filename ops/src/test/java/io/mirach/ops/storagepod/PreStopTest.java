@@ -97,7 +97,13 @@ class PreStopTest {
         view =
                 () ->
                         new ClusterView(
-                                Optional.empty(), false, Optional.empty(), 0, List.of(), List.of());
+                                Optional.empty(),
+                                false,
+                                Optional.empty(),
+                                0,
+                                List.of(),
+                                List.of(),
+                                Optional.empty());
         assertThat(waitWith(() -> fail(ErrorCode.NOT_INITIALISED))).isZero();
     }
 

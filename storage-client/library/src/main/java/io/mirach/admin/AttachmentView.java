@@ -51,34 +51,4 @@ public record AttachmentView(
         Objects.requireNonNull(migration, "migration");
         nbdUris = List.copyOf(nbdUris);
     }
-
-    /** The holder's own. */
-    public AttachmentView(
-            String volume,
-            long epoch,
-            Attachment.Mode mode,
-            String gateway,
-            String host,
-            Attachment.State state,
-            long grantedAtMs,
-            long ageMs,
-            long expiresInMs,
-            String revokedBecause,
-            Optional<MigrationView> migration,
-            List<String> nbdUris) {
-        this(
-                volume,
-                epoch,
-                mode,
-                gateway,
-                host,
-                state,
-                grantedAtMs,
-                ageMs,
-                expiresInMs,
-                revokedBecause,
-                migration,
-                nbdUris,
-                Optional.empty());
-    }
 }

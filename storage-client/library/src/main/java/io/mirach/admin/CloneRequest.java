@@ -54,19 +54,15 @@ public record CloneRequest(
                 Optional.empty());
     }
 
-    /** In whichever pool its parent lies. */
-    public CloneRequest(
-            String name,
-            Optional<String> snapshot,
-            Optional<Long> sizeBytes,
-            Optional<VolumeLabels> labels,
-            Optional<IoLimitsChange> limits,
-            Boolean flattenDeep) {
-        this(name, snapshot, sizeBytes, labels, limits, flattenDeep, Optional.empty());
-    }
-
     /** With its parent's labels and limits. */
     public CloneRequest(String name, Optional<String> snapshot, Optional<Long> sizeBytes) {
-        this(name, snapshot, sizeBytes, Optional.empty(), Optional.empty(), false);
+        this(
+                name,
+                snapshot,
+                sizeBytes,
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty());
     }
 }

@@ -22,16 +22,6 @@ public record ClusterView(
         List<String> metaNodes,
         List<NodeSummary> nodes,
         Optional<OutageView> outage) {
-    /** Without an outage. */
-    public ClusterView(
-            Optional<UUID> clusterId,
-            boolean initialised,
-            Optional<String> metaLeader,
-            long mapVersion,
-            List<String> metaNodes,
-            List<NodeSummary> nodes) {
-        this(clusterId, initialised, metaLeader, mapVersion, metaNodes, nodes, Optional.empty());
-    }
 
     public ClusterView {
         Objects.requireNonNull(clusterId, "clusterId");

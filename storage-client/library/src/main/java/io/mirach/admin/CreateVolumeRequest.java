@@ -48,8 +48,8 @@ public record CreateVolumeRequest(
     }
 
     /** In the default pool and project, with default settings. */
-    public static CreateVolumeRequest of(String name, long sizeBytes, int extentBytes) {
-        return new CreateVolumeRequest(
+    public CreateVolumeRequest(String name, long sizeBytes, int extentBytes) {
+        this(
                 name,
                 sizeBytes,
                 extentBytes,
@@ -57,82 +57,6 @@ public record CreateVolumeRequest(
                 Optional.empty(),
                 Optional.empty(),
                 VolumeOptions.Change.NONE);
-    }
-
-    /** In the default pool. */
-    public CreateVolumeRequest(
-            String name,
-            long sizeBytes,
-            Integer extentBytes,
-            Boolean strictReads,
-            VolumeLabels labels,
-            Optional<IoLimitsChange> limits) {
-        this(name, sizeBytes, extentBytes, strictReads, labels, limits, Optional.empty());
-    }
-
-    /** Without limits. */
-    public CreateVolumeRequest(
-            String name,
-            long sizeBytes,
-            Integer extentBytes,
-            Boolean strictReads,
-            VolumeLabels labels) {
-        this(name, sizeBytes, extentBytes, strictReads, labels, Optional.empty());
-    }
-
-    /**
-     * Programs of release 0.1 link to this one. Without the next two it would make calls ambiguous.
-     */
-    public CreateVolumeRequest(
-            String name,
-            long sizeBytes,
-            int extentBytes,
-            Boolean strictReads,
-            VolumeLabels labels) {
-        this(name, sizeBytes, Integer.valueOf(extentBytes), strictReads, labels);
-    }
-
-    public CreateVolumeRequest(
-            String name,
-            long sizeBytes,
-            int extentBytes,
-            boolean strictReads,
-            VolumeLabels labels) {
-        this(name, sizeBytes, Integer.valueOf(extentBytes), Boolean.valueOf(strictReads), labels);
-    }
-
-    public CreateVolumeRequest(
-            String name,
-            long sizeBytes,
-            Integer extentBytes,
-            boolean strictReads,
-            VolumeLabels labels) {
-        this(name, sizeBytes, extentBytes, Boolean.valueOf(strictReads), labels);
-    }
-
-    /** Its reads trust the leader's lease; without labels. */
-    public CreateVolumeRequest(String name, long sizeBytes, int extentBytes) {
-        this(name, sizeBytes, extentBytes, false, VolumeLabels.NONE);
-    }
-
-    /** With no other option than strict reads. */
-    public CreateVolumeRequest(
-            String name,
-            long sizeBytes,
-            Integer extentBytes,
-            Boolean strictReads,
-            VolumeLabels labels,
-            Optional<IoLimitsChange> limits,
-            Optional<String> pool) {
-        this(
-                name,
-                sizeBytes,
-                extentBytes,
-                labels,
-                limits,
-                pool,
-                VolumeOptions.Change.NONE.withIfPresent(
-                        VolumeOption.STRICT_READS, Optional.ofNullable(strictReads)));
     }
 
     public Boolean strictReads() {

@@ -28,14 +28,4 @@ public record DataDirView(
         Objects.requireNonNull(raftAddress, "raftAddress");
         deviceClass = Objects.requireNonNullElse(deviceClass, Pool.DEFAULT_CLASS);
     }
-
-    /** Of the default class. */
-    public DataDirView(
-            Optional<UUID> id,
-            String path,
-            String raftAddress,
-            long capacityBytes,
-            long availableBytes) {
-        this(id, path, raftAddress, capacityBytes, availableBytes, Pool.DEFAULT_CLASS);
-    }
 }

@@ -49,25 +49,5 @@ public record DfView(StatusView.Capacity totals, long provisionedBytes, List<Row
             Objects.requireNonNull(path, "path");
             Objects.requireNonNull(fill, "fill");
         }
-
-        /** Without the usable space. */
-        public Row(
-                String node,
-                UUID dataDir,
-                String path,
-                long capacityBytes,
-                long usedBytes,
-                long availableBytes,
-                Fill fill) {
-            this(
-                    node,
-                    dataDir,
-                    path,
-                    capacityBytes,
-                    usedBytes,
-                    availableBytes,
-                    fill,
-                    Optional.empty());
-        }
     }
 }

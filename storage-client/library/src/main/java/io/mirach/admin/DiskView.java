@@ -63,42 +63,6 @@ public record DiskView(
         Objects.requireNonNull(deviceClass, "deviceClass");
     }
 
-    /** Without the usable space. */
-    public DiskView(
-            String node,
-            Optional<UUID> id,
-            String path,
-            String device,
-            State state,
-            String reason,
-            boolean draining,
-            int replicas,
-            int leaving,
-            Optional<String> stuck,
-            long capacityBytes,
-            long usedBytes,
-            long availableBytes,
-            String deviceClass,
-            long liveBytes) {
-        this(
-                node,
-                id,
-                path,
-                device,
-                state,
-                reason,
-                draining,
-                replicas,
-                leaving,
-                stuck,
-                capacityBytes,
-                usedBytes,
-                availableBytes,
-                deviceClass,
-                liveBytes,
-                Optional.empty());
-    }
-
     /** Fails with CONFLICT while it has replicas. */
     public void requireEmpty() {
         if (replicas > 0) {

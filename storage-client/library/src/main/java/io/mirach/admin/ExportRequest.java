@@ -30,17 +30,8 @@ public record ExportRequest(
         migrationWindowMs = Objects.requireNonNullElse(migrationWindowMs, Optional.empty());
     }
 
-    /** For whoever reaches the gateway. */
-    public ExportRequest(
-            Optional<String> gateway,
-            Attachment.Mode mode,
-            Boolean force,
-            Optional<Long> migrationWindowMs) {
-        this(gateway, mode, force, migrationWindowMs, Optional.empty());
-    }
-
     /** Refused if others are in the way. */
     public ExportRequest(Optional<String> gateway, Attachment.Mode mode) {
-        this(gateway, mode, false, Optional.empty());
+        this(gateway, mode, false, Optional.empty(), Optional.empty());
     }
 }

@@ -46,45 +46,6 @@ public record GatewayView(
         canAuthenticateHosts = Objects.requireNonNullElse(canAuthenticateHosts, false);
     }
 
-    /** One that cannot authenticate hosts. */
-    public GatewayView(
-            String name,
-            String host,
-            List<String> nbdUris,
-            State state,
-            long lastSeenMs,
-            List<String> volumes,
-            List<EndedExport> ended,
-            Optional<String> httpAddress,
-            List<String> nvmeUris) {
-        this(name, host, nbdUris, state, lastSeenMs, volumes, ended, httpAddress, nvmeUris, false);
-    }
-
-    /** One that serves NBD alone. */
-    public GatewayView(
-            String name,
-            String host,
-            List<String> nbdUris,
-            State state,
-            long lastSeenMs,
-            List<String> volumes,
-            List<EndedExport> ended,
-            Optional<String> httpAddress) {
-        this(name, host, nbdUris, state, lastSeenMs, volumes, ended, httpAddress, List.of());
-    }
-
-    /** One that serves no metrics. */
-    public GatewayView(
-            String name,
-            String host,
-            List<String> nbdUris,
-            State state,
-            long lastSeenMs,
-            List<String> volumes,
-            List<EndedExport> ended) {
-        this(name, host, nbdUris, state, lastSeenMs, volumes, ended, Optional.empty());
-    }
-
     public GatewayView withoutEnded() {
         return new GatewayView(
                 name,

@@ -55,16 +55,4 @@ public record HostOrderView(
         paths = List.copyOf(paths);
         authenticated = Objects.requireNonNullElse(authenticated, false);
     }
-
-    /** Without authentication. */
-    public HostOrderView(
-            String volume,
-            String host,
-            Attachment.Mode mode,
-            String subsystem,
-            UUID namespace,
-            List<String> addresses,
-            List<PathView> paths) {
-        this(volume, host, mode, subsystem, namespace, addresses, paths, false);
-    }
 }

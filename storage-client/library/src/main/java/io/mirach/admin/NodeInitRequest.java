@@ -37,12 +37,6 @@ public record NodeInitRequest(
         this(clusterId, metaGroupId, dataDirIds, metaMembers, levelField(level));
     }
 
-    /** For a cluster at level 0. */
-    public NodeInitRequest(
-            UUID clusterId, UUID metaGroupId, List<UUID> dataDirIds, List<MetaMember> metaMembers) {
-        this(clusterId, metaGroupId, dataDirIds, metaMembers, 0);
-    }
-
     /** A member of the meta group. */
     public record MetaMember(String node, UUID dataDir, String raftAddress, String nativeAddress) {
         public MetaMember {

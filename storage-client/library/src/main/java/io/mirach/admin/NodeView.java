@@ -1,6 +1,5 @@
 package io.mirach.admin;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.StorageNode;
@@ -48,64 +47,6 @@ public record NodeView(
         rack = Objects.requireNonNullElse(rack, "");
         labels = labels == null ? Map.of() : Map.copyOf(labels);
         dataDirs = List.copyOf(dataDirs);
-    }
-
-    /** Without a limit of replicas. */
-    public NodeView(
-            String name,
-            String version,
-            boolean initialised,
-            Optional<UUID> clusterId,
-            String nativeAddress,
-            String httpAddress,
-            String zone,
-            String rack,
-            Map<String, String> labels,
-            List<DataDirView> dataDirs,
-            long startedAtMs,
-            OptionalInt level) {
-        this(
-                name,
-                version,
-                initialised,
-                clusterId,
-                nativeAddress,
-                httpAddress,
-                zone,
-                rack,
-                labels,
-                dataDirs,
-                startedAtMs,
-                level,
-                OptionalInt.empty());
-    }
-
-    /** Of this release. */
-    public NodeView(
-            String name,
-            String version,
-            boolean initialised,
-            Optional<UUID> clusterId,
-            String nativeAddress,
-            String httpAddress,
-            String zone,
-            String rack,
-            Map<String, String> labels,
-            List<DataDirView> dataDirs,
-            long startedAtMs) {
-        this(
-                name,
-                version,
-                initialised,
-                clusterId,
-                nativeAddress,
-                httpAddress,
-                zone,
-                rack,
-                labels,
-                dataDirs,
-                startedAtMs,
-                ClusterLevel.TOLD);
     }
 
     public NodeView withMaxReplicas(int most) {

@@ -57,57 +57,6 @@ public record PgView(
         recovery = Objects.requireNonNullElse(recovery, Optional.empty());
     }
 
-    /** As a release without pools tells it. */
-    public PgView(
-            int id,
-            UUID raftGroupId,
-            Condition state,
-            Optional<String> leader,
-            long term,
-            long appliedIndex,
-            List<Member> members,
-            Optional<Move> move,
-            Scrub scrub,
-            Optional<Recovery> recovery) {
-        this(
-                id,
-                raftGroupId,
-                state,
-                leader,
-                term,
-                appliedIndex,
-                members,
-                move,
-                scrub,
-                recovery,
-                Optional.empty(),
-                Optional.empty());
-    }
-
-    /** One that never lost its majority for good. */
-    public PgView(
-            int id,
-            UUID raftGroupId,
-            Condition state,
-            Optional<String> leader,
-            long term,
-            long appliedIndex,
-            List<Member> members,
-            Optional<Move> move,
-            Scrub scrub) {
-        this(
-                id,
-                raftGroupId,
-                state,
-                leader,
-                term,
-                appliedIndex,
-                members,
-                move,
-                scrub,
-                Optional.empty());
-    }
-
     /**
      * That a placement group had lost its majority for good, and went on from one replica.
      *
@@ -193,32 +142,6 @@ public record PgView(
             // Nodes of before do not tell.
             unproven = Objects.requireNonNullElse(unproven, Optional.empty());
         }
-
-        /** One that is proven. */
-        public Member(
-                String node,
-                UUID dataDir,
-                String role,
-                long appliedIndex,
-                long lagEntries,
-                boolean needsBackfill,
-                Optional<Backfill> backfill,
-                Optional<String> lostBecause,
-                boolean incoming,
-                Damage damage) {
-            this(
-                    node,
-                    dataDir,
-                    role,
-                    appliedIndex,
-                    lagEntries,
-                    needsBackfill,
-                    backfill,
-                    lostBecause,
-                    incoming,
-                    damage,
-                    Optional.empty());
-        }
     }
 
     /**
@@ -268,10 +191,5 @@ public record PgView(
             long totalBytes,
             long bytesPerSecond,
             long secondsLeft,
-            Optional<String> problem) {
-        public Backfill(
-                int round, long doneBytes, long totalBytes, long bytesPerSecond, long secondsLeft) {
-            this(round, doneBytes, totalBytes, bytesPerSecond, secondsLeft, Optional.empty());
-        }
-    }
+            Optional<String> problem) {}
 }

@@ -22,9 +22,4 @@ public record ProjectView(
         Objects.requireNonNull(quota, "quota");
         Objects.requireNonNull(use, "use");
     }
-
-    /** As a release below level 4 tells it. */
-    public ProjectView(String name, Project.Quota quota, Project.Use use) {
-        this(name, quota, use, Optional.empty(), Optional.empty());
-    }
 }

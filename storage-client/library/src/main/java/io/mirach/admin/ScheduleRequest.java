@@ -21,7 +21,7 @@ public record ScheduleRequest(
         schedule = Objects.requireNonNullElse(schedule, Optional.empty());
     }
 
-    /** For programs built against earlier releases. */
+    /** With the default grace period. */
     public ScheduleRequest(Optional<SnapshotSchedule> schedule) {
         this(schedule, Optional.empty());
     }

@@ -60,69 +60,6 @@ public record StatusView(
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
     }
 
-    /** Without host orders, backups and levelling. */
-    public StatusView(
-            Health health,
-            List<Reason> reasons,
-            Optional<UUID> clusterId,
-            Optional<String> metaLeader,
-            long mapVersion,
-            Capacity capacity,
-            List<NodeSummary> nodes,
-            PgCounts pgs,
-            VolumeCounts volumes,
-            List<GatewayView> gateways,
-            List<AttachmentView> attachments,
-            Optional<UpgradeView> upgrade,
-            Optional<SecurityView> security) {
-        this(
-                health,
-                reasons,
-                clusterId,
-                metaLeader,
-                mapVersion,
-                capacity,
-                nodes,
-                pgs,
-                volumes,
-                gateways,
-                attachments,
-                upgrade,
-                security,
-                List.of(),
-                Optional.empty(),
-                Optional.empty());
-    }
-
-    /** As a release of level 0 tells it. */
-    public StatusView(
-            Health health,
-            List<Reason> reasons,
-            Optional<UUID> clusterId,
-            Optional<String> metaLeader,
-            long mapVersion,
-            Capacity capacity,
-            List<NodeSummary> nodes,
-            PgCounts pgs,
-            VolumeCounts volumes,
-            List<GatewayView> gateways,
-            List<AttachmentView> attachments) {
-        this(
-                health,
-                reasons,
-                clusterId,
-                metaLeader,
-                mapVersion,
-                capacity,
-                nodes,
-                pgs,
-                volumes,
-                gateways,
-                attachments,
-                Optional.empty(),
-                Optional.empty());
-    }
-
     public StatusView with(UpgradeView known) {
         return edited(draft -> draft.upgrade = Optional.of(known));
     }
@@ -178,12 +115,7 @@ public record StatusView(
      * @param usable empty from releases below level 5
      */
     public record Capacity(
-            long totalBytes, long usedBytes, long availableBytes, Optional<UsableSpace> usable) {
-        /** Without the usable space. */
-        public Capacity(long totalBytes, long usedBytes, long availableBytes) {
-            this(totalBytes, usedBytes, availableBytes, Optional.empty());
-        }
-    }
+            long totalBytes, long usedBytes, long availableBytes, Optional<UsableSpace> usable) {}
 
     /**
      * Placement groups by condition.
@@ -194,11 +126,7 @@ public record StatusView(
      * @param copying empty while no replica is being brought up
      */
     public record PgCounts(
-            int total, int healthy, int degraded, int unserved, Optional<Copying> copying) {
-        public PgCounts(int total, int healthy, int degraded, int unserved) {
-            this(total, healthy, degraded, unserved, Optional.empty());
-        }
-    }
+            int total, int healthy, int degraded, int unserved, Optional<Copying> copying) {}
 
     /**
      * The replicas that are copied from their leaders. The figures are of the rounds under way.

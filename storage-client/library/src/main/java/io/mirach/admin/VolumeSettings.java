@@ -31,17 +31,9 @@ public record VolumeSettings(
     }
 
     public VolumeSettings(Optional<Boolean> strictReads, Optional<IoLimitsChange> limits) {
-        this(strictReads, limits, Optional.empty());
-    }
-
-    /** With no other option than strict reads. */
-    public VolumeSettings(
-            Optional<Boolean> strictReads,
-            Optional<IoLimitsChange> limits,
-            Optional<VolumeLabels.Change> labels) {
         this(
                 limits,
-                labels,
+                Optional.empty(),
                 VolumeOptions.Change.NONE.withIfPresent(
                         VolumeOption.STRICT_READS,
                         Objects.requireNonNullElse(strictReads, Optional.empty())));

@@ -66,30 +66,6 @@ public record Attachment(
         Objects.requireNonNull(revokedBecause, "revokedBecause");
     }
 
-    /** The holder's own. */
-    public Attachment(
-            VolumeId volume,
-            Epoch epoch,
-            Mode mode,
-            String gateway,
-            String host,
-            String ownerProofSha256,
-            State state,
-            long grantedAtMs,
-            String revokedBecause) {
-        this(
-                volume,
-                epoch,
-                mode,
-                gateway,
-                host,
-                ownerProofSha256,
-                state,
-                grantedAtMs,
-                revokedBecause,
-                Optional.empty());
-    }
-
     /** Whether it is that holder's own, and not one that it has for a host. */
     public boolean isOf(String holder) {
         return nqn.isEmpty() && gateway.equals(holder);

@@ -40,8 +40,7 @@ public record ClusterImage(
         AccessTable access,
         Map<String, Gateway> gateways,
         Map<String, Project> projects,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Layout> layout)
-        implements TablesAsMaps {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Layout> layout) {
     public ClusterImage {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(metaGroupId, "metaGroupId");
@@ -52,81 +51,6 @@ public record ClusterImage(
         Objects.requireNonNull(access, "access");
         gateways = shared(gateways);
         projects = shared(projects == null ? Map.of() : projects);
-    }
-
-    /** Without a layout. */
-    public ClusterImage(
-            long version,
-            UUID clusterId,
-            UUID metaGroupId,
-            ReplicaSet metaReplicas,
-            NodeTable nodes,
-            GroupTable placementGroups,
-            VolumeTable volumes,
-            AccessTable access,
-            Map<String, Gateway> gateways,
-            Map<String, Project> projects) {
-        this(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                volumes,
-                access,
-                gateways,
-                projects,
-                Optional.empty());
-    }
-
-    /** Without projects. */
-    public ClusterImage(
-            long version,
-            UUID clusterId,
-            UUID metaGroupId,
-            ReplicaSet metaReplicas,
-            Map<String, StorageNode> nodes,
-            Map<PlacementGroupId, PlacementGroup> placementGroups,
-            Map<VolumeId, Volume> volumes,
-            Map<VolumeId, VolumeAccess> access,
-            Map<String, Gateway> gateways) {
-        this(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                volumes,
-                access,
-                gateways,
-                Map.of());
-    }
-
-    /** Of plain maps. */
-    public ClusterImage(
-            long version,
-            UUID clusterId,
-            UUID metaGroupId,
-            ReplicaSet metaReplicas,
-            Map<String, StorageNode> nodes,
-            Map<PlacementGroupId, PlacementGroup> placementGroups,
-            Map<VolumeId, Volume> volumes,
-            Map<VolumeId, VolumeAccess> access,
-            Map<String, Gateway> gateways,
-            Map<String, Project> projects) {
-        this(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                NodeTable.of(nodes),
-                GroupTable.of(placementGroups),
-                VolumeTable.of(volumes),
-                AccessTable.of(access),
-                gateways,
-                projects);
     }
 
     /** A table by names in the form that its versions share. */

@@ -25,19 +25,6 @@ public record Export(
         Objects.requireNonNull(mode, "mode");
     }
 
-    public Export(VolumeId volume, String gateway, Attachment.Mode mode, long order) {
-        this(volume, gateway, mode, order, Optional.empty());
-    }
-
-    public Export(
-            VolumeId volume,
-            String gateway,
-            Attachment.Mode mode,
-            long order,
-            Optional<Audience> audience) {
-        this(volume, gateway, mode, order, audience, Optional.empty());
-    }
-
     public Export orderedBy(String project) {
         return new Export(volume, gateway, mode, order, audience, Optional.of(project));
     }

@@ -26,11 +26,6 @@ public record Gateway(
         nvmeUris.forEach(NvmeAddress::parse);
     }
 
-    /** One that serves NBD alone. */
-    public Gateway(String name, String host, List<String> nbdUris) {
-        this(name, host, nbdUris, List.of());
-    }
-
     /** Those that a host may use whose order names these addresses. */
     public List<String> nvmeUrisFor(List<String> addresses) {
         return nvmeUris.stream()

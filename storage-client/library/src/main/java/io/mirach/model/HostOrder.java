@@ -56,18 +56,6 @@ public record HostOrder(
         addresses = List.copyOf(addresses);
     }
 
-    /** Without authentication. */
-    public HostOrder(
-            VolumeId volume,
-            String host,
-            Attachment.Mode mode,
-            UUID subsystem,
-            List<Path> paths,
-            List<String> addresses,
-            Optional<String> tenant) {
-        this(volume, host, mode, subsystem, paths, addresses, tenant, Optional.empty());
-    }
-
     /** Returns the NQN, or fails with an IllegalArgumentException. */
     public static String checkHost(String nqn) {
         if (!NQN.matcher(nqn).matches()) {

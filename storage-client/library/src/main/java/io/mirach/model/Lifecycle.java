@@ -35,15 +35,6 @@ public record Lifecycle(
         revisedIn = revisedIn == null ? Optional.empty() : revisedIn;
     }
 
-    /** With its first revision. */
-    public Lifecycle(
-            SizeOrder size,
-            Optional<Trashed> trashed,
-            VolumeLabels labels,
-            Optional<SnapshotSchedule> schedule) {
-        this(size, trashed, labels, schedule, Optional.empty());
-    }
-
     Lifecycle with(SizeOrder next) {
         return new Lifecycle(next, trashed, labels, schedule, revisedIn);
     }

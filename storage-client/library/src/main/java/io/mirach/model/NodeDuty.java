@@ -36,11 +36,6 @@ public record NodeDuty(
         drainingDirs = drainingDirs.filter(dirs -> !dirs.isEmpty()).map(List::copyOf);
     }
 
-    /** With no data dir being emptied. */
-    public NodeDuty(State state, long maintenanceUntilMs) {
-        this(state, maintenanceUntilMs, Optional.empty());
-    }
-
     /** Whether that one data dir is being emptied, whatever the node's state is. */
     public boolean drains(UUID dataDir) {
         return drainingDirs.filter(dirs -> dirs.contains(dataDir)).isPresent();

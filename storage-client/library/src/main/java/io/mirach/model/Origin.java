@@ -25,10 +25,6 @@ public record Origin(
         inPlaceOf = Objects.requireNonNullElse(inPlaceOf, Optional.empty());
     }
 
-    public Origin(VolumeId volume, long snapshot, boolean flattens) {
-        this(volume, snapshot, flattens, Optional.empty());
-    }
-
     /** The snapshot that users know as the clone's parent. It may have left the map. */
     public long source() {
         return inPlaceOf.orElse(snapshot);

@@ -48,44 +48,6 @@ public record PlacementGroup(
         pool = pool.filter(name -> !name.equals(Pool.DEFAULT));
     }
 
-    /** One of the default pool, without comparisons. */
-    public PlacementGroup(
-            PlacementGroupId id,
-            UUID raftGroupId,
-            ReplicaSet replicaSet,
-            UUID preferredLeader,
-            State state,
-            ScrubTimes scrub,
-            Optional<GroupRecovery> recovery) {
-        this(
-                id,
-                raftGroupId,
-                replicaSet,
-                preferredLeader,
-                state,
-                scrub,
-                recovery,
-                Optional.empty(),
-                Optional.empty());
-    }
-
-    /** One that was never scrubbed, nor recovered. */
-    public PlacementGroup(
-            PlacementGroupId id,
-            UUID raftGroupId,
-            ReplicaSet replicaSet,
-            UUID preferredLeader,
-            State state) {
-        this(
-                id,
-                raftGroupId,
-                replicaSet,
-                preferredLeader,
-                state,
-                ScrubTimes.NEVER,
-                Optional.empty());
-    }
-
     public String poolName() {
         return pool.orElse(Pool.DEFAULT);
     }

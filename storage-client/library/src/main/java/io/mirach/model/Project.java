@@ -55,21 +55,6 @@ public record Project(
             }
         }
 
-        /** Without limits in pools. */
-        public Quota(
-                long maxBytes,
-                long maxVolumes,
-                long maxSnapshots,
-                Optional<Long> maxTrashBytes,
-                Optional<Long> maxLockMs) {
-            this(maxBytes, maxVolumes, maxSnapshots, maxTrashBytes, maxLockMs, Optional.empty());
-        }
-
-        /** Without limits on the trash and on locks. */
-        public Quota(long maxBytes, long maxVolumes, long maxSnapshots) {
-            this(maxBytes, maxVolumes, maxSnapshots, Optional.empty(), Optional.empty());
-        }
-
         /** The limit on the sizes of its volumes in a pool. */
         public Optional<Long> maxBytesIn(String pool) {
             return maxBytesInPools.map(all -> all.get(pool));
@@ -176,11 +161,6 @@ public record Project(
     public Project {
         VolumeName.check(name);
         quota = quota == null ? Quota.NONE : quota;
-    }
-
-    /** Without an id. */
-    public Project(String name, Quota quota) {
-        this(name, quota, Optional.empty());
     }
 
     /** What the project of that name has. */

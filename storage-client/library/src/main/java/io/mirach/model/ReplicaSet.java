@@ -19,10 +19,6 @@ public record ReplicaSet(long version, List<Replica> replicas, Optional<ReplicaM
         move = Objects.requireNonNullElse(move, Optional.empty());
     }
 
-    public ReplicaSet(long version, List<Replica> replicas) {
-        this(version, replicas, Optional.empty());
-    }
-
     public Optional<Replica> ofDataDir(UUID dataDir) {
         return replicas.stream().filter(r -> r.dataDir().equals(dataDir)).findFirst();
     }

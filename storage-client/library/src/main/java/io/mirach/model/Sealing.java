@@ -19,9 +19,4 @@ public record Sealing(long snapshot, LayerId sealed, LayerId newHead, Optional<B
         // Absent from what releases without rollback have written.
         base = Objects.requireNonNullElse(base, Optional.empty());
     }
-
-    /** For a snapshot: the new head rests on the sealed layer. */
-    public Sealing(long snapshot, LayerId sealed, LayerId newHead) {
-        this(snapshot, sealed, newHead, Optional.empty());
-    }
 }

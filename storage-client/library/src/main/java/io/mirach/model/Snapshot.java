@@ -59,51 +59,6 @@ public record Snapshot(
         digestConfirmed = Objects.requireNonNullElse(digestConfirmed, Optional.empty());
     }
 
-    /** One whose digest is not confirmed. */
-    public Snapshot(
-            long id,
-            String name,
-            LayerId layer,
-            long sizeBytes,
-            State state,
-            long createdAtMs,
-            Optional<Base> base,
-            Protection protection,
-            Boolean scheduled,
-            Optional<String> digest,
-            Optional<Long> set) {
-        this(
-                id,
-                name,
-                layer,
-                sizeBytes,
-                state,
-                createdAtMs,
-                base,
-                protection,
-                scheduled,
-                digest,
-                set,
-                Optional.empty());
-    }
-
-    /** One that rests on the one before it, may be removed, and whose digest is not known. */
-    public Snapshot(
-            long id, String name, LayerId layer, long sizeBytes, State state, long createdAtMs) {
-        this(
-                id,
-                name,
-                layer,
-                sizeBytes,
-                state,
-                createdAtMs,
-                Optional.empty(),
-                Protection.NONE,
-                false,
-                Optional.empty(),
-                Optional.empty());
-    }
-
     /** Whether users know of it. */
     public boolean visible() {
         return state != State.DROPPED;

@@ -92,9 +92,4 @@ public record SnapshotSchedule(
     public static String nameAt(long atMs) {
         return NAME.format(Instant.ofEpochMilli(atMs));
     }
-
-    /** For programs built against earlier releases. */
-    public SnapshotSchedule(List<Rule> rules) {
-        this(rules, Optional.empty());
-    }
 }

@@ -37,17 +37,6 @@ public record StorageNode(
         duty = Objects.requireNonNullElse(duty, NodeDuty.FULL);
     }
 
-    public StorageNode(
-            String name,
-            List<DataDir> dataDirs,
-            String nativeAddress,
-            String httpAddress,
-            String zone,
-            String rack,
-            Map<String, String> labels) {
-        this(name, dataDirs, nativeAddress, httpAddress, zone, rack, labels, NodeDuty.FULL);
-    }
-
     /** Its data dir of that id. */
     public Optional<DataDir> dataDir(UUID id) {
         return dataDirs.stream().filter(dir -> dir.id().equals(id)).findFirst();

@@ -22,11 +22,6 @@ public record Trashed(
         keepsSnapshots = Objects.requireNonNullElse(keepsSnapshots, false);
     }
 
-    /** With its snapshots. */
-    public Trashed(long atMs, long untilMs) {
-        this(atMs, untilMs, false);
-    }
-
     /** 0 for a volume that only waits for its clones or snapshots. */
     public long keepMs() {
         return untilMs - atMs;

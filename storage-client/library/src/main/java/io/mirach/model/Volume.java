@@ -89,69 +89,6 @@ public record Volume(
         lifecycle = lifecycle == null ? Lifecycle.NEW : lifecycle;
     }
 
-    /** Reads trust the leader's lease; no snapshots, no limits. */
-    public Volume(
-            VolumeId id,
-            String name,
-            long sizeBytes,
-            int extentBytes,
-            List<PlacementGroupId> slots,
-            LayerId head,
-            State state,
-            long createdAtMs) {
-        this(
-                id,
-                name,
-                sizeBytes,
-                extentBytes,
-                slots,
-                head,
-                state,
-                createdAtMs,
-                false,
-                List.of(),
-                Optional.empty(),
-                IoLimits.NONE,
-                Optional.empty(),
-                Optional.empty(),
-                Lifecycle.NEW);
-    }
-
-    /** With no other option than strict reads. */
-    public Volume(
-            VolumeId id,
-            String name,
-            long sizeBytes,
-            int extentBytes,
-            List<PlacementGroupId> slots,
-            LayerId head,
-            State state,
-            long createdAtMs,
-            boolean strictReads,
-            List<Snapshot> snapshots,
-            Optional<Sealing> sealing,
-            IoLimits limits,
-            Optional<Base> headBase,
-            Optional<Origin> origin,
-            Lifecycle lifecycle) {
-        this(
-                id,
-                name,
-                sizeBytes,
-                extentBytes,
-                slots,
-                head,
-                state,
-                createdAtMs,
-                VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, strictReads),
-                snapshots,
-                sealing,
-                limits,
-                headBase,
-                origin,
-                lifecycle);
-    }
-
     public boolean strictReads() {
         return options.get(VolumeOption.STRICT_READS);
     }

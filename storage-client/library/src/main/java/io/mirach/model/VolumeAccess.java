@@ -49,40 +49,6 @@ public record VolumeAccess(
         hosts = hosts.stream().sorted(Comparator.comparing(HostOrder::host)).toList();
     }
 
-    /** Without reservations. */
-    public VolumeAccess(
-            VolumeId volume,
-            long admissionVersion,
-            boolean admitted,
-            List<Attachment> attachments,
-            List<Export> exports,
-            Optional<Migration> migration,
-            List<Attachment> taken,
-            List<HostOrder> hosts) {
-        this(
-                volume,
-                admissionVersion,
-                admitted,
-                attachments,
-                exports,
-                migration,
-                taken,
-                hosts,
-                Optional.empty());
-    }
-
-    /** Without host orders. */
-    public VolumeAccess(
-            VolumeId volume,
-            long admissionVersion,
-            boolean admitted,
-            List<Attachment> attachments,
-            List<Export> exports,
-            Optional<Migration> migration,
-            List<Attachment> taken) {
-        this(volume, admissionVersion, admitted, attachments, exports, migration, taken, List.of());
-    }
-
     /** Nobody uses the volume. */
     public static VolumeAccess none(VolumeId volume) {
         return new VolumeAccess(

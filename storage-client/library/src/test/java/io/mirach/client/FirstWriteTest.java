@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.Epoch;
+import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
+import io.mirach.model.Lifecycle;
 import io.mirach.model.Migration;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -43,7 +46,14 @@ class FirstWriteTest {
                             Collections.nCopies(64, new PlacementGroupId(1)),
                             new LayerId(1),
                             Volume.State.AVAILABLE,
-                            0),
+                            0,
+                            VolumeOptions.DEFAULT,
+                            List.of(),
+                            Optional.empty(),
+                            IoLimits.NONE,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Lifecycle.NEW),
                     1,
                     Optional.empty());
     private final FirstWrite first =
@@ -59,7 +69,8 @@ class FirstWriteTest {
                 "proof",
                 Attachment.State.LIVE,
                 0,
-                "");
+                "",
+                Optional.empty());
     }
 
     private static VolumeAccess revoking(Attachment which) {

@@ -2,18 +2,26 @@ package io.mirach.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.model.AccessTable;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
+import io.mirach.model.GroupTable;
 import io.mirach.model.HostOrder;
+import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
+import io.mirach.model.Lifecycle;
 import io.mirach.model.Migration;
+import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Protection;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeOptions;
+import io.mirach.model.VolumeTable;
 import io.mirach.protocol.ErrorCode;
 import java.util.Collections;
 import java.util.List;
@@ -26,7 +34,19 @@ import org.junit.jupiter.api.Test;
 class VolumeLifeTest {
     private static final VolumeId ID = new VolumeId(1);
     private static final Snapshot MONDAY =
-            new Snapshot(1, "monday", new LayerId(1), 1 << 20, Snapshot.State.READY, 0);
+            new Snapshot(
+                    1,
+                    "monday",
+                    new LayerId(1),
+                    1 << 20,
+                    Snapshot.State.READY,
+                    0,
+                    Optional.empty(),
+                    Protection.NONE,
+                    false,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
     private static final Volume BEFORE =
             new Volume(
                     ID,
@@ -36,7 +56,14 @@ class VolumeLifeTest {
                     Collections.nCopies(64, new PlacementGroupId(1)),
                     new LayerId(1),
                     Volume.State.AVAILABLE,
-                    0);
+                    0,
+                    VolumeOptions.DEFAULT,
+                    List.of(),
+                    Optional.empty(),
+                    IoLimits.NONE,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Lifecycle.NEW);
     private static final Volume AFTER =
             BEFORE.with(new LayerId(2), List.of(MONDAY), Optional.empty());
 
@@ -45,12 +72,14 @@ class VolumeLifeTest {
                 version,
                 new UUID(0, 1),
                 new UUID(0, 2),
-                new ReplicaSet(0, List.of()),
+                new ReplicaSet(0, List.of(), Optional.empty()),
+                NodeTable.of(Map.of()),
+                GroupTable.of(Map.of()),
+                VolumeTable.of(volumes.length == 0 ? Map.of() : Map.of(ID, volumes[0])),
+                AccessTable.of(Map.of()),
                 Map.of(),
                 Map.of(),
-                volumes.length == 0 ? Map.of() : Map.of(ID, volumes[0]),
-                Map.of(),
-                Map.of());
+                Optional.empty());
     }
 
     private static AttachmentLife attached(Volume volume, long mapVersion) {
@@ -64,7 +93,8 @@ class VolumeLifeTest {
                         "proof",
                         Attachment.State.LIVE,
                         0,
-                        ""),
+                        "",
+                        Optional.empty()),
                 volume,
                 mapVersion,
                 Optional.empty());
@@ -90,11 +120,13 @@ class VolumeLifeTest {
                 image.clusterId(),
                 image.metaGroupId(),
                 image.metaReplicas(),
+                NodeTable.of(Map.of()),
+                GroupTable.of(Map.of()),
+                VolumeTable.of(image.volumes()),
+                AccessTable.of(Map.of(ID, access)),
                 Map.of(),
                 Map.of(),
-                image.volumes(),
-                Map.of(ID, access),
-                Map.of());
+                Optional.empty());
     }
 
     @Test
@@ -116,6 +148,7 @@ class VolumeLifeTest {
                         new UUID(0, 3),
                         List.of(new HostOrder.Path("gw", true), new HostOrder.Path("other", false)),
                         List.of(),
+                        Optional.empty(),
                         Optional.empty());
         life.observe(imageWith(12, alone.withHost(order)));
         assertThat(life.aloneSinceNanos()).isEmpty();

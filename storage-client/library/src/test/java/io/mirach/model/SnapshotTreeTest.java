@@ -27,6 +27,7 @@ class SnapshotTreeTest {
                 Protection.NONE,
                 false,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -12,6 +12,7 @@ import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.IoLimits;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupRule;
@@ -135,7 +136,9 @@ final class Source {
                         disk.sizeBytes(),
                         new VolumeLabels(project, Map.of("tier", "gold")),
                         IoLimits.NONE,
-                        false),
+                        VolumeOptions.DEFAULT,
+                        Optional.empty(),
+                        Optional.empty()),
                 others,
                 List.of(new BackupRule(60_000, 3_600_000, false)),
                 lockedUntilMs,

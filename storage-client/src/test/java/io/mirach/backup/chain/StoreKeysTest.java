@@ -51,7 +51,9 @@ class StoreKeysTest {
 
     private KeySurvey.Finding survey(
             KeyFiles worker, KeyFiles sampled, Set<String> checked, boolean writable) {
-        BackupStore known = new BackupStore("paris", "/paris", new UUID(1, 1), writable, true);
+        BackupStore known =
+                new BackupStore(
+                        "paris", "/paris", new UUID(1, 1), writable, true, Optional.empty());
         List<WrappedKey> samples = List.of(sampled.wrap(key, new byte[32]));
         return new StoreKeys(store, worker)
                 .survey(new BackupJob.SurveyKeys(known, samples, checked))
@@ -130,7 +132,8 @@ class StoreKeysTest {
     @Test
     void keysAreLockedForBackupsThatTheClusterDoesNotRemember() {
         store.put(StoreIdentity.NAME, new byte[1], 1, 0);
-        var known = new BackupStore("paris", "/paris", new UUID(1, 1), true, true);
+        var known =
+                new BackupStore("paris", "/paris", new UUID(1, 1), true, true, Optional.empty());
 
         source.chain.lockKeys(
                 new BackupJob.Upkeep(
@@ -141,7 +144,9 @@ class StoreKeysTest {
                         1,
                         List.of(),
                         0,
-                        0));
+                        0,
+                        Optional.empty(),
+                        List.of()));
 
         assertThat(store.delete(source.chain.names.key(1))).isFalse();
     }

@@ -89,7 +89,9 @@ class DirectoryStoreTest {
     @Test
     void onlyItsOwnIdentityIsAccepted() throws IOException {
         assertThat(StoreIdentity.probe(store, "s", root.toString()))
-                .isEqualTo(new BackupStore("s", root.toString(), added.id(), true, false));
+                .isEqualTo(
+                        new BackupStore(
+                                "s", root.toString(), added.id(), true, false, Optional.empty()));
         Path file = root.resolve(StoreIdentity.NAME);
         Files.writeString(file, "{\"format\":1,\"id\":\"" + UUID.randomUUID() + "\"}");
         fails(ErrorCode.STORE_FAILED, "not the store", () -> StoreIdentity.require(store, added));

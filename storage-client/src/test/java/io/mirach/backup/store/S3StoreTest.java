@@ -244,7 +244,7 @@ class S3StoreTest {
         BackupStore added = StoreIdentity.probe(store, "s", "there");
         assertThat(added.writeProblem().orElseThrow().message()).contains("s3:PutObject");
         assertThat(added.withoutProblem())
-                .isEqualTo(new BackupStore("s", "there", id, false, false));
+                .isEqualTo(new BackupStore("s", "there", id, false, false, Optional.empty()));
         fails(ErrorCode.STORE_FAILED, "AccessDenied", () -> store.delete("a"));
         fails(
                 ErrorCode.STORE_FAILED,

@@ -11,6 +11,7 @@ import io.mirach.backup.store.DirectoryStore;
 import io.mirach.backup.store.StoreIdentity;
 import io.mirach.model.IoLimits;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupRule;
@@ -99,7 +100,9 @@ class SourceCheckTest {
                                         1 << 20,
                                         new VolumeLabels("default", Map.of()),
                                         IoLimits.NONE,
-                                        false),
+                                        VolumeOptions.DEFAULT,
+                                        Optional.empty(),
+                                        Optional.empty()),
                                 List.of(),
                                 List.of(new BackupRule(60_000, 3_600_000, false)),
                                 0,

@@ -41,7 +41,8 @@ class AuditVerdictTest {
     @Test
     void aChangedOrMissingRecordShows() {
         AuditRecord changed =
-                new AuditRecord(2, event("x"), log.get(1).previous(), log.get(1).hash());
+                new AuditRecord(
+                        2, event("x"), log.get(1).previous(), log.get(1).hash(), Optional.empty());
 
         assertThat(AuditVerdict.of(List.of(log.get(0), changed, log.get(2)), Map.of()).faults())
                 .containsExactly("record 2 is not what its hash says");

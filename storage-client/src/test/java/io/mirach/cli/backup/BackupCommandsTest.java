@@ -71,6 +71,12 @@ class BackupCommandsTest extends CliOnFakeServer {
                 progress,
                 Optional.empty(),
                 problem,
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -109,9 +115,9 @@ class BackupCommandsTest extends CliOnFakeServer {
 
     @Test
     void aScheduleWithoutAStoreTakesTheOnlyWritableOne() {
-        BackupStore paris = new BackupStore("paris", "/paris", ID, true, false);
-        BackupStore rome = new BackupStore("rome", "/rome", ID, true, false);
-        BackupStore old = new BackupStore("old", "/old", ID, false, false);
+        BackupStore paris = new BackupStore("paris", "/paris", ID, true, false, Optional.empty());
+        BackupStore rome = new BackupStore("rome", "/rome", ID, true, false, Optional.empty());
+        BackupStore old = new BackupStore("old", "/old", ID, false, false, Optional.empty());
         String stores = "GET " + BackupPaths.STORES;
         server.on(stores, List.of(old))
                 .on(stores, List.of(paris, rome))

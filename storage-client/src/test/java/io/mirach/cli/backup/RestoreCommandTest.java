@@ -15,6 +15,7 @@ import io.mirach.cli.CommandProvider;
 import io.mirach.cli.volume.VolumeViews;
 import io.mirach.model.IoLimits;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupRule;
@@ -51,7 +52,14 @@ class RestoreCommandTest extends CliOnFakeServer {
                 new BackupId(chain(name), number),
                 new ChainTerms(0, 1 << 30, "file-" + "0".repeat(32), false, Optional.empty()),
                 number,
-                new SavedVolume(name, 1 << 20, VolumeLabels.NONE, IoLimits.NONE, false),
+                new SavedVolume(
+                        name,
+                        1 << 20,
+                        VolumeLabels.NONE,
+                        IoLimits.NONE,
+                        VolumeOptions.DEFAULT,
+                        Optional.empty(),
+                        Optional.empty()),
                 Stream.of(together).map(other -> new BackupId(chain(other), number)).toList(),
                 List.of(new BackupRule(60_000, 60_000, false)),
                 0,
@@ -59,7 +67,8 @@ class RestoreCommandTest extends CliOnFakeServer {
     }
 
     private static StoredChainView listed(Backup newest) {
-        return new StoredChainView(newest.id().chain(), 1, Optional.of(newest), Optional.empty());
+        return new StoredChainView(
+                newest.id().chain(), 1, Optional.of(newest), Optional.empty(), Optional.empty());
     }
 
     private StoredChainView stored(Backup newest) {
@@ -76,6 +85,7 @@ class RestoreCommandTest extends CliOnFakeServer {
                 new BackupId(chain(source), 1),
                 1,
                 RestoreView.State.DONE,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
     }
@@ -102,7 +112,8 @@ class RestoreCommandTest extends CliOnFakeServer {
                 1,
                 RestoreView.State.RUNNING,
                 Optional.empty(),
-                problem);
+                problem,
+                Optional.empty());
     }
 
     private String cancel(RestoreView before, RestoreView... after) {
@@ -186,7 +197,9 @@ class RestoreCommandTest extends CliOnFakeServer {
                         1 << 20,
                         new VolumeLabels("default", Map.of("tier", tier)),
                         IoLimits.NONE,
-                        false);
+                        VolumeOptions.DEFAULT,
+                        Optional.empty(),
+                        Optional.empty());
         Backup newest =
                 new Backup(plain.id(), plain.terms(), 1, saved, List.of(), plain.rules(), 0, false);
         var lineage =
@@ -351,7 +364,8 @@ class RestoreCommandTest extends CliOnFakeServer {
                         chain("c"),
                         1,
                         Optional.empty(),
-                        Optional.of(new Problem("BACKUP_DAMAGED", "rotten", "")));
+                        Optional.of(new Problem("BACKUP_DAMAGED", "rotten", "")),
+                        Optional.empty());
         server.on(CHAINS, List.of(stored(backup("a", 1)), stored(backup("b", 1)), bad))
                 .refuse(RESTORE, "VOLUME_EXISTS", "it exists", "")
                 .on(RESTORE, done("b", "b"));

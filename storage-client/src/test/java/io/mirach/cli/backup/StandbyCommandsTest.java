@@ -26,7 +26,8 @@ class StandbyCommandsTest extends CliOnFakeServer {
                         List.of(member),
                         false,
                         Optional.empty(),
-                        Optional.empty());
+                        Optional.empty(),
+                        List.of());
         server.on("GET /v1/standbys", List.of(standby))
                 .on("GET /v1/standbys", List.of())
                 .on("DELETE /v1/standbys/7", "");

@@ -8,10 +8,12 @@ import io.mirach.admin.NodeView;
 import io.mirach.admin.StatusView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
+import io.mirach.model.ClusterLevel;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +31,9 @@ class ClusterInitTest extends CliOnFakeServer {
                 "",
                 Map.of(),
                 List.of(),
-                1);
+                1,
+                ClusterLevel.TOLD,
+                OptionalInt.empty());
     }
 
     private static StatusView status(UUID id, int total, int unserved) {
@@ -39,12 +43,17 @@ class ClusterInitTest extends CliOnFakeServer {
                 Optional.of(id),
                 Optional.empty(),
                 1,
-                new StatusView.Capacity(0, 0, 0),
+                new StatusView.Capacity(0, 0, 0, Optional.empty()),
                 List.of(),
-                new StatusView.PgCounts(total, total - unserved, 0, unserved),
+                new StatusView.PgCounts(total, total - unserved, 0, unserved, Optional.empty()),
                 new StatusView.VolumeCounts(0, 0, 0),
                 List.of(),
-                List.of());
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     @Test
@@ -73,7 +82,8 @@ class ClusterInitTest extends CliOnFakeServer {
                                     Optional.empty(),
                                     1,
                                     List.of(),
-                                    List.of()))
+                                    List.of(),
+                                    Optional.empty()))
                     .on("GET /v1/status", status(id, 3, 2))
                     .on("GET /v1/status", status(id, 3, 0));
             String endpoints = server.endpoint() + "," + second.endpoint() + "," + third.endpoint();

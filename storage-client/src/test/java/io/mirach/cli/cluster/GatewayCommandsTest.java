@@ -11,8 +11,10 @@ import io.mirach.cli.CliRun;
 import io.mirach.cli.ExitCode;
 import io.mirach.model.Attachment;
 import io.mirach.model.IoLimits;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Role;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +23,17 @@ import org.junit.jupiter.api.Test;
 
 class GatewayCommandsTest extends CliOnFakeServer {
     private static GatewayView gateway(String name, GatewayView.State state, String... volumes) {
-        return new GatewayView(name, "h", List.of(), state, 0, List.of(volumes), List.of());
+        return new GatewayView(
+                name,
+                "h",
+                List.of(),
+                state,
+                0,
+                List.of(volumes),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                false);
     }
 
     private static VolumeView offeredBy(String gateway) {
@@ -33,7 +45,7 @@ class GatewayCommandsTest extends CliOnFakeServer {
                 OptionalLong.empty(),
                 Volume.State.AVAILABLE,
                 0,
-                false,
+                VolumeOptions.DEFAULT,
                 List.of(),
                 List.of(),
                 List.of(new ExportView("vm1", gateway, Attachment.Mode.READ_WRITE, List.of())),
@@ -41,6 +53,10 @@ class GatewayCommandsTest extends CliOnFakeServer {
                 IoLimits.NONE,
                 Optional.empty(),
                 VolumeLabels.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Pool.DEFAULT,
                 Optional.empty(),
                 Optional.empty());
     }

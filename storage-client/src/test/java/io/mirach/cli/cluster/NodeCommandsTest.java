@@ -11,11 +11,13 @@ import io.mirach.admin.StatusView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
 import io.mirach.cli.ExitCode;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.ReplicaMove;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -57,7 +59,9 @@ class NodeCommandsTest extends CliOnFakeServer {
                 "",
                 Map.of(),
                 List.of(),
-                startedAtMs);
+                startedAtMs,
+                ClusterLevel.TOLD,
+                OptionalInt.empty());
     }
 
     private static PgView pg(PgView.Condition condition, Optional<PgView.Move> move) {
@@ -70,7 +74,10 @@ class NodeCommandsTest extends CliOnFakeServer {
                 1,
                 List.of(),
                 move,
-                PgView.Scrub.NONE);
+                PgView.Scrub.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     private String body(int call) {

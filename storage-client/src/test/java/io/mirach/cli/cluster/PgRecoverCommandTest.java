@@ -46,7 +46,9 @@ class PgRecoverCommandTest extends CliOnFakeServer {
                 PgView.Scrub.NONE,
                 Optional.of(
                         new PgView.Recovery(
-                                1_600_000_000_000L, "node-1", 90, 97, false, List.of("node-2"))));
+                                1_600_000_000_000L, "node-1", 90, 97, false, List.of("node-2"))),
+                Optional.empty(),
+                Optional.empty());
     }
 
     @Test

@@ -27,7 +27,10 @@ class PgScrubCommandTest extends CliOnFakeServer {
                 List.of(),
                 Optional.empty(),
                 new PgView.Scrub(
-                        5, ordered, percent, Optional.of(finding).filter(text -> !text.isEmpty())));
+                        5, ordered, percent, Optional.of(finding).filter(text -> !text.isEmpty())),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static PgView done(int id) {

@@ -143,7 +143,10 @@ class PgVerifyCommandTest extends CliOnFakeServer {
                 1,
                 List.of(),
                 Optional.empty(),
-                PgView.Scrub.NONE);
+                PgView.Scrub.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     @Test

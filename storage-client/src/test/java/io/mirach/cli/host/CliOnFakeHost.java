@@ -14,6 +14,7 @@ import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -66,7 +67,7 @@ abstract class CliOnFakeHost extends CliOnFakeServer {
                 OptionalLong.empty(),
                 Volume.State.AVAILABLE,
                 0,
-                false,
+                VolumeOptions.DEFAULT,
                 List.of(1),
                 List.of(),
                 List.of(),
@@ -78,7 +79,8 @@ abstract class CliOnFakeHost extends CliOnFakeServer {
                 Optional.empty(),
                 List.of(orders),
                 Pool.DEFAULT,
-                Optional.of("5.2"));
+                Optional.of("5.2"),
+                Optional.empty());
     }
 
     /** Forgets the answers and calls so far. */
@@ -93,7 +95,8 @@ abstract class CliOnFakeHost extends CliOnFakeServer {
                                 Optional.empty(),
                                 1,
                                 List.of(),
-                                List.of()))
+                                List.of(),
+                                Optional.empty()))
                 .on("GET /v1/gateways", List.of(gateways));
     }
 }

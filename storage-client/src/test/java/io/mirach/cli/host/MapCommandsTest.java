@@ -60,7 +60,8 @@ class MapCommandsTest extends CliOnFakeHost {
                                                 false,
                                                 Optional.empty(),
                                                 connected))
-                        .toList());
+                        .toList(),
+                false);
     }
 
     private static VolumeView volume(HostOrderView... orders) {
@@ -355,12 +356,17 @@ class MapCommandsTest extends CliOnFakeHost {
                         Optional.of(CLUSTER),
                         Optional.empty(),
                         1,
-                        new StatusView.Capacity(0, 0, 0),
+                        new StatusView.Capacity(0, 0, 0, Optional.empty()),
                         List.of(),
                         new StatusView.PgCounts(0, 0, 0, 0, Optional.empty()),
                         new StatusView.VolumeCounts(0, 0, 0),
                         List.of(),
-                        List.of());
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty());
         cluster(gateway("near", NEAR.host()))
                 .on(VOLUME, volume())
                 .on("GET /v1/status", status.with(new UpgradeView(3, 4, false, List.of())));

@@ -39,7 +39,8 @@ class MapSnapshotTest extends CliOnFakeHost {
                     "nqn.a",
                     NAMESPACE,
                     List.of(),
-                    List.of());
+                    List.of(),
+                    false);
 
     private static SnapshotView snapshot(long id, String... clones) {
         return new SnapshotView(
@@ -53,7 +54,9 @@ class MapSnapshotTest extends CliOnFakeHost {
                 List.of(clones),
                 false,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                false,
+                false);
     }
 
     private static VolumeView volume(Map<String, String> tags, HostOrderView... orders) {

@@ -10,6 +10,7 @@ import io.mirach.cli.CliRun;
 import io.mirach.model.Attachment;
 import io.mirach.protocol.Json;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,7 +35,10 @@ class AttachedCreationTest extends CliOnFakeServer {
                                                         GatewayView.State.UP,
                                                         0,
                                                         List.of(),
-                                                        List.of()))
+                                                        List.of(),
+                                                        Optional.empty(),
+                                                        List.of(),
+                                                        false))
                                 .toList())
                 .on(EXPORT, VolumeViews.EXPORT)
                 .refuse(CREATE, "VOLUME_EXISTS", "it exists", "");

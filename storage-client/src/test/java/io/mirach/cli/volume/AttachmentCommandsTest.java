@@ -12,6 +12,7 @@ import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
 import io.mirach.model.Attachment;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** {@code mirach attach}, {@code detach} and {@code attachment evict}. */
@@ -157,7 +158,10 @@ class AttachmentCommandsTest extends CliOnFakeServer {
                                         GatewayView.State.UP,
                                         0,
                                         List.of(),
-                                        List.of())));
+                                        List.of(),
+                                        Optional.empty(),
+                                        List.of(),
+                                        false)));
         CliRun run = run("detach", "vm1", "--gateway", "old");
         assertThat(run.out()).isEqualTo("volume vm1 is not attached at gateway old\n");
         assertThat(run.exitCode()).isZero();

@@ -10,12 +10,23 @@ import io.mirach.cli.CliRun;
 import io.mirach.model.Attachment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** {@code --dry-run} and {@code --curl} tell of a change, and do not make it. */
 class DryRunTest extends CliOnFakeServer {
     private static GatewayView gateway(String name) {
-        return new GatewayView(name, "h", List.of(), GatewayView.State.UP, 0, List.of(), List.of());
+        return new GatewayView(
+                name,
+                "h",
+                List.of(),
+                GatewayView.State.UP,
+                0,
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                false);
     }
 
     @Test

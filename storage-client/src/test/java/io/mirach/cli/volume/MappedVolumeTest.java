@@ -18,6 +18,7 @@ import io.mirach.model.PathState;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.Json;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +43,8 @@ class MappedVolumeTest extends CliOnFakeServer {
                     List.of(
                             new PathView(
                                     "gw", "h", URIS, true, Optional.of(PathState.OPTIMIZED), true),
-                            new PathView("gw2", "h", URIS, false, Optional.empty(), false)));
+                            new PathView("gw2", "h", URIS, false, Optional.empty(), false)),
+                    false);
     private static final AttachmentView HELD =
             new AttachmentView(
                     "vm1",
@@ -75,7 +77,7 @@ class MappedVolumeTest extends CliOnFakeServer {
                 OptionalLong.empty(),
                 Volume.State.AVAILABLE,
                 0,
-                false,
+                VolumeOptions.DEFAULT,
                 List.of(1),
                 List.of(HELD),
                 List.of(exports),
@@ -87,6 +89,7 @@ class MappedVolumeTest extends CliOnFakeServer {
                 Optional.empty(),
                 List.of(ORDER),
                 Pool.DEFAULT,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -105,7 +108,8 @@ class MappedVolumeTest extends CliOnFakeServer {
                         List.of("vm1"),
                         List.of(),
                         Optional.empty(),
-                        URIS);
+                        URIS,
+                        false);
         server.on(VM1, volume)
                 .on("GET /v1/volumes", List.of(mapped()))
                 .on("GET /v1/attachments", List.of(HELD))

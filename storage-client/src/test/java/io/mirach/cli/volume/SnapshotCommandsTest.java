@@ -31,7 +31,9 @@ class SnapshotCommandsTest extends CliOnFakeServer {
                 clones,
                 false,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                false,
+                false);
     }
 
     @Test
@@ -61,7 +63,9 @@ class SnapshotCommandsTest extends CliOnFakeServer {
                 List.of(),
                 false,
                 Optional.empty(),
-                Optional.of(7L));
+                Optional.of(7L),
+                false,
+                false);
     }
 
     @Test

@@ -28,7 +28,9 @@ class SnapshotRollbackCommandTest extends CliOnFakeServer {
                 List.of(),
                 false,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                false,
+                false);
     }
 
     @Test

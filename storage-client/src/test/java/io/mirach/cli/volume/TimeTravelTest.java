@@ -29,7 +29,9 @@ class TimeTravelTest extends CliOnFakeServer {
                 List.of(),
                 true,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                false,
+                false);
     }
 
     @Test

@@ -11,7 +11,10 @@ import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
 import io.mirach.model.Attachment;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -144,7 +147,7 @@ class VolumeCommandsTest extends CliOnFakeServer {
                         free.allocatedBytes(),
                         free.state(),
                         free.createdAtMs(),
-                        free.strictReads(),
+                        VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, free.strictReads()),
                         free.placementGroups(),
                         free.attachments(),
                         free.exports(),
@@ -153,7 +156,11 @@ class VolumeCommandsTest extends CliOnFakeServer {
                         free.resizingToBytes(),
                         free.labels(),
                         free.schedule(),
-                        Optional.of(new ParentView("golden", Optional.of("v1"), true)));
+                        Optional.of(new ParentView("golden", Optional.of("v1"), true)),
+                        List.of(),
+                        Pool.DEFAULT,
+                        Optional.empty(),
+                        Optional.empty());
         server.on("GET /v1/volumes/vm1", clone)
                 .on("POST /v1/volumes/vm1/flatten", clone)
                 .on("GET /v1/volumes/vm1", clone)

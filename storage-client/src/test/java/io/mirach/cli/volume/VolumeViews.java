@@ -5,8 +5,10 @@ import io.mirach.admin.ExportView;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.IoLimits;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -29,7 +31,7 @@ public final class VolumeViews {
                 OptionalLong.of(3L << 20),
                 state,
                 1_795_000_000_000L,
-                false,
+                VolumeOptions.DEFAULT,
                 List.of(1, 2, 3),
                 attachments,
                 exports,
@@ -37,6 +39,10 @@ public final class VolumeViews {
                 IoLimits.NONE,
                 Optional.empty(),
                 VolumeLabels.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Pool.DEFAULT,
                 Optional.empty(),
                 Optional.empty());
     }
@@ -55,6 +61,18 @@ public final class VolumeViews {
 
     static AttachmentView attachment(String gateway, Attachment.Mode mode, Attachment.State state) {
         return new AttachmentView(
-                "vm1", 5, mode, gateway, "h", state, 0, 0, 30_000, "", Optional.empty(), URIS);
+                "vm1",
+                5,
+                mode,
+                gateway,
+                "h",
+                state,
+                0,
+                0,
+                30_000,
+                "",
+                Optional.empty(),
+                URIS,
+                Optional.empty());
     }
 }

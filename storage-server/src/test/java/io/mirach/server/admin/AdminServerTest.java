@@ -22,6 +22,7 @@ import io.mirach.admin.access.RekeyRequest;
 import io.mirach.admin.access.RekeyView;
 import io.mirach.admin.access.ResumeRequest;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
@@ -40,6 +41,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -61,7 +63,9 @@ class AdminServerTest {
                     "",
                     Map.of(),
                     List.of(),
-                    1);
+                    1,
+                    ClusterLevel.TOLD,
+                    OptionalInt.empty());
 
     private final class FakeNode implements NodeControl {
         @Override

@@ -1,5 +1,6 @@
 package io.mirach.server.admin;
 
+import static io.mirach.server.TestRecords.nbdGateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,7 +8,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
-import io.mirach.model.Gateway;
 import io.mirach.protocol.Json;
 import io.mirach.server.InProcessCluster;
 import io.netty.buffer.ByteBuf;
@@ -211,7 +211,7 @@ class DriverCallsIT {
     void oneRequestFreesAVolumeFromADeadGatewayAndRefusesAWrongName() throws Exception {
         create("held");
         try (MirachClient dying = cluster.client("dead")) {
-            dying.registerGateway(new Gateway("dead", "host", List.of())).join();
+            dying.registerGateway(nbdGateway("dead", "host", List.of())).join();
             assertThat(new ApiCalls(cluster).call(200, "POST volumes/held/export").body())
                     .contains("dead");
             dying.attach("held", Attachment.Mode.READ_WRITE).join();

@@ -1,10 +1,10 @@
 package io.mirach.server.backup;
 
+import static io.mirach.server.TestRecords.backupStoreOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.work.KeySurvey;
-import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.Json;
 import io.mirach.server.metadata.backup.Backups;
@@ -20,7 +20,7 @@ class KeySurveysTest {
     private final Workers workers = new Workers(() -> nowMs);
     private Backups backups =
             Backups.NONE
-                    .with(new BackupStore("paris", "/paris", new UUID(1, 1), true, false))
+                    .with(backupStoreOf("paris", "/paris", new UUID(1, 1), true, false))
                     .with(key("one"));
 
     private static WrappingKey key(String sample) {

@@ -1,5 +1,6 @@
 package io.mirach.server.backup;
 
+import static io.mirach.server.TestRecords.backupStoreOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.work.JobStep;
@@ -8,7 +9,6 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
-import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.server.metadata.BackupCommand;
@@ -60,7 +60,7 @@ class ManyBackupsTest {
             log(new VolumeCommand.VolumeOpened(volumes.get(i)));
         }
         String key = "file-" + "0".repeat(32);
-        change(new BackupChange.AddStore(new BackupStore("paris", "/paris", SEED, true, true)));
+        change(new BackupChange.AddStore(backupStoreOf("paris", "/paris", SEED, true, true)));
         change(
                 new BackupChange.AddKey(
                         "default", Optional.empty(), new WrappedKey(key, "sample", "check")));

@@ -1,5 +1,6 @@
 package io.mirach.server.chunk;
 
+import static io.mirach.server.TestRecords.sealingOf;
 import static io.mirach.server.chunk.Commands.EPOCH;
 import static io.mirach.server.chunk.Commands.HEAD;
 import static io.mirach.server.chunk.Commands.PG;
@@ -188,7 +189,7 @@ class LayerRequestsTest {
                 head ->
                         CompletableFuture.completedFuture(
                                 head.equals(next)
-                                        ? Optional.of(new Sealing(100, HEAD, next))
+                                        ? Optional.of(sealingOf(100, HEAD, next))
                                         : Optional.empty());
         await(service.write(anyWrite(1)));
         await(service.write(writeTo(next, 2, 2)));
@@ -210,9 +211,7 @@ class LayerRequestsTest {
     void aReadThatNamesANewerHeadHasTheOldOneSealedFirst() {
         LayerId next = new LayerId(200);
         newHeads =
-                head ->
-                        CompletableFuture.completedFuture(
-                                Optional.of(new Sealing(100, HEAD, next)));
+                head -> CompletableFuture.completedFuture(Optional.of(sealingOf(100, HEAD, next)));
         await(service.write(anyWrite(1)));
         ReadReply reply = await(service.read(readRequest(EPOCH, next, 0, 1)));
         assertThat(ByteBufUtil.getBytes(reply.data())).isEqualTo(filled(4096, 1));
@@ -235,7 +234,7 @@ class LayerRequestsTest {
                 service.zero(new ZeroRequest(PG, Commands.identity(8192, 2, 1, next), 8192, 4096));
         assertThat(first).isNotDone();
         assertThat(second).isNotDone();
-        map.complete(Optional.of(new Sealing(100, HEAD, next)));
+        map.complete(Optional.of(sealingOf(100, HEAD, next)));
         await(first);
         await(second);
         assertThat(asked).hasValue(1);
@@ -257,7 +256,7 @@ class LayerRequestsTest {
         assertThat(write).isCompleted();
         assertThat(toALaterHead).isNotDone();
 
-        map.complete(Optional.of(new Sealing(100, HEAD, next)));
+        map.complete(Optional.of(sealingOf(100, HEAD, next)));
         assertThat(failure(toALaterHead)).isEqualTo(ErrorCode.UNKNOWN_LAYER);
         assertFilled(snapshotRead(HEAD), 1);
         assertFilled(readRequest(EPOCH, next, 0, 1), 2);

@@ -1,11 +1,12 @@
 package io.mirach.server.cluster;
 
+import static io.mirach.server.TestRecords.bareImage;
+import static io.mirach.server.TestRecords.replicaSetOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
-import io.mirach.model.ReplicaSet;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import java.time.Duration;
@@ -47,18 +48,27 @@ class AttachmentTermsTest {
                                                 "p",
                                                 Attachment.State.LIVE,
                                                 0,
-                                                ""))
+                                                "",
+                                                Optional.empty()))
                         .toList();
         return new VolumeAccess(
-                VOLUME, 1, true, attachments, List.of(), Optional.empty(), List.of());
+                VOLUME,
+                1,
+                true,
+                attachments,
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                Optional.empty());
     }
 
     private static ClusterImage image(VolumeAccess access) {
-        return new ClusterImage(
+        return bareImage(
                 1,
                 new UUID(0, 1),
                 new UUID(0, 2),
-                new ReplicaSet(1, List.of()),
+                replicaSetOf(1, List.of()),
                 Map.of(),
                 Map.of(),
                 Map.of(),

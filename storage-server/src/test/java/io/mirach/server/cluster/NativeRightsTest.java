@@ -1,5 +1,6 @@
 package io.mirach.server.cluster;
 
+import static io.mirach.server.TestRecords.grantOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.client.routing.ClusterRouting;
@@ -66,7 +67,7 @@ import org.junit.jupiter.api.Test;
 /** What the meta leader logs and notes of native requests, at level 3. */
 class NativeRightsTest {
     private static final VolumeId VM = new VolumeId(1);
-    private static final Grant GRANT = new Grant(Role.GATEWAY, "hv", List.of(), List.of(), 0);
+    private static final Grant GRANT = grantOf(Role.GATEWAY, "hv", List.of(), List.of(), 0);
     private static final Caller GATEWAY = Caller.of("key", GRANT, "");
 
     private final EventLoops loops = EventLoops.start("test", 1);

@@ -1,5 +1,7 @@
 package io.mirach.server.cluster;
 
+import static io.mirach.server.TestRecords.bareImage;
+import static io.mirach.server.TestRecords.nodeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -25,7 +27,7 @@ class NodeUpdatesTest {
     }
 
     private static StorageNode at(String httpAddress, List<DataDir> dirs) {
-        return new StorageNode(
+        return nodeOf(
                 HEARD.name(),
                 dirs,
                 HEARD.nativeAddress(),
@@ -55,7 +57,7 @@ class NodeUpdatesTest {
     void nothingIsChangedBeforeThereIsAMap() {
         ClusterImage formed = with(NodeDuty.FULL);
         ClusterImage before =
-                new ClusterImage(
+                bareImage(
                         0,
                         formed.clusterId(),
                         formed.metaGroupId(),

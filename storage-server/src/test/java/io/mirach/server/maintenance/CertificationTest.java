@@ -1,5 +1,6 @@
 package io.mirach.server.maintenance;
 
+import static io.mirach.server.TestRecords.replicaSetOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.VerificationView;
@@ -8,13 +9,14 @@ import io.mirach.admin.VerificationView.Verdict;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
-import io.mirach.model.ReplicaSet;
+import io.mirach.model.ScrubTimes;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -28,9 +30,13 @@ class CertificationTest {
             new PlacementGroup(
                     new PlacementGroupId(1),
                     RAFT_GROUP,
-                    new ReplicaSet(1, List.of(VOTER, LEARNER)),
+                    replicaSetOf(1, List.of(VOTER, LEARNER)),
                     VOTER.dataDir(),
-                    PlacementGroup.State.ACTIVE);
+                    PlacementGroup.State.ACTIVE,
+                    ScrubTimes.NEVER,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
 
     private CompletableFuture<VerificationView> outcome = new CompletableFuture<>();
     private int compared;

@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import static io.mirach.model.Attachment.Mode.READ_ONLY;
 import static io.mirach.model.Attachment.Mode.READ_WRITE;
 import static io.mirach.model.Attachment.Mode.SHARED;
+import static io.mirach.server.TestRecords.exportOf;
 import static io.mirach.server.metadata.MetaFixtures.admitted;
 import static io.mirach.server.metadata.MetaFixtures.create;
 import static io.mirach.server.metadata.MetaFixtures.form;
@@ -68,7 +69,7 @@ class AttachmentChangesTest {
     private static AccessCommand.SetExport order(
             String gateway, Attachment.Mode mode, boolean force, long windowMs, Epoch... expired) {
         return new AccessCommand.SetExport(
-                new Export(VOLUME, gateway, mode, 0), force, windowMs, List.of(expired));
+                exportOf(VOLUME, gateway, mode, 0), force, windowMs, List.of(expired));
     }
 
     /** Everything that is pending has reached every placement group. */

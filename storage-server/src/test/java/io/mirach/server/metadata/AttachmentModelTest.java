@@ -1,12 +1,12 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.exportOf;
 import static io.mirach.server.metadata.MetaFixtures.create;
 import static io.mirach.server.metadata.MetaFixtures.form;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.Epoch;
-import io.mirach.model.Export;
 import io.mirach.model.HostOrder;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -130,7 +130,7 @@ class AttachmentModelTest {
             }
             case 4 -> {
                 return new AccessCommand.SetExport(
-                        new Export(VOLUME, gateway, mode(), 0), force, window, someExpired());
+                        exportOf(VOLUME, gateway, mode(), 0), force, window, someExpired());
             }
             case 5 -> {
                 return new AccessCommand.RemoveExport(VOLUME, gateway);

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.backupStoreOf;
 import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static io.mirach.server.metadata.BackupSite.RULES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,7 +13,6 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupRule;
-import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.ReservationChange;
@@ -182,7 +182,7 @@ class BackupCrossingsTest {
     void aStoreWithLockedSchedulesDoesNotMoveToAPlaceWithoutLocks() {
         UUID id = site.backups().store("paris").id();
         BackupChange move =
-                new BackupChange.AddStore(new BackupStore("paris", "/copy", id, true, false));
+                new BackupChange.AddStore(backupStoreOf("paris", "/copy", id, true, false));
         site.schedule(List.of(new BackupRule(MINUTE, MINUTE, true)), db);
         assertThat(site.tried(move)).isEqualTo(ErrorCode.CONFLICT);
 

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.backupStoreOf;
 import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,7 +13,6 @@ import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
-import io.mirach.model.backup.BackupStore;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.server.admin.backup.BackupReports;
@@ -298,7 +298,7 @@ class BackupPoliciesTest {
     void aStoreMustKeepTheLocksThatAPolicyAsksFor() {
         forTag("gold", new BackupRule(DAY, DAY, true));
         var plain =
-                new BackupStore("paris", "/other", site.backups().store("paris").id(), true, false);
+                backupStoreOf("paris", "/other", site.backups().store("paris").id(), true, false);
 
         assertThat(site.tried(new BackupChange.AddStore(plain))).isEqualTo(ErrorCode.CONFLICT);
     }

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.backupStoreOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.work.JobStep;
@@ -15,7 +16,6 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupRule;
-import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.Successor;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.model.trust.AuditEvent;
@@ -52,7 +52,7 @@ final class BackupSite {
         log(new GroupCommand.ActivateGroup(new PlacementGroupId(1)));
         change(
                 new BackupChange.AddStore(
-                        new BackupStore("paris", "/paris", new UUID(5, 5), true, true)));
+                        backupStoreOf("paris", "/paris", new UUID(5, 5), true, true)));
         addKey(KEY, "default", Optional.empty());
     }
 

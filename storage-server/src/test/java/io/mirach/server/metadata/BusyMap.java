@@ -1,9 +1,11 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.exportOf;
+import static io.mirach.server.TestRecords.scheduleWith;
+
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
-import io.mirach.model.Export;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
 import io.mirach.model.Protection;
@@ -78,7 +80,7 @@ public final class BusyMap {
                         new VolumeCommand.SetSchedule(
                                 id,
                                 Optional.of(
-                                        new SnapshotSchedule(
+                                        scheduleWith(
                                                 List.of(
                                                         new SnapshotSchedule.Rule(20_000, 50_000),
                                                         new SnapshotSchedule.Rule(
@@ -94,7 +96,7 @@ public final class BusyMap {
                                 new PlacementGroupId(1), MetaFixtures.dir(1 + random.nextInt(3))),
                         MetaFixtures.attach(id.value(), gateway, "proof"),
                         new AccessCommand.SetExport(
-                                new Export(id, gateway, Attachment.Mode.READ_WRITE, 0),
+                                exportOf(id, gateway, Attachment.Mode.READ_WRITE, 0),
                                 false,
                                 0,
                                 List.of()),

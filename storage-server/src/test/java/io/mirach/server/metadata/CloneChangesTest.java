@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.scheduleWith;
 import static io.mirach.server.metadata.MetaFixtures.create;
 import static io.mirach.server.metadata.MetaFixtures.form;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -70,7 +71,7 @@ class CloneChangesTest {
         assertThat(clone.sizeBytes()).isEqualTo(2 * SIZE_BYTES);
         assertThat(clone.strictReads()).isTrue();
         assertThat(clone.limits()).isEqualTo(IoLimits.NONE);
-        assertThat(clone.origin()).contains(new Origin(PARENT, 1, false));
+        assertThat(clone.origin()).contains(new Origin(PARENT, 1, false, Optional.empty()));
         assertThat(clone.head().value()).isEqualTo(3);
     }
 
@@ -102,7 +103,7 @@ class CloneChangesTest {
                 .isEqualTo(ErrorCode.HAS_CLONES);
 
         apply(new VolumeCommand.FlattenVolume(CLONE)).orThrow();
-        assertThat(volume(CLONE).origin()).contains(new Origin(PARENT, 1, true));
+        assertThat(volume(CLONE).origin()).contains(new Origin(PARENT, 1, true, Optional.empty()));
         assertThat(apply(new SnapshotCommand.DeleteSnapshot(PARENT, 1, 0)).code())
                 .isEqualTo(ErrorCode.HAS_CLONES);
         apply(new VolumeCommand.VolumeFlattened(CLONE, 1)).orThrow();
@@ -363,7 +364,7 @@ class CloneChangesTest {
                                                 List.of()))))
                 .isEqualTo(twin);
         long hourMs = 3_600_000;
-        var schedule = new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(hourMs, 2 * hourMs)));
+        var schedule = scheduleWith(List.of(new SnapshotSchedule.Rule(hourMs, 2 * hourMs)));
         assertThat(Upkeep.expired(schedule, image(), volume(PARENT), 9 * hourMs)).isEmpty();
 
         apply(new VolumeCommand.VolumeFlattened(CLONE, twin));

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.scheduleWith;
 import static io.mirach.server.metadata.BackupSite.RULES;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -179,7 +180,7 @@ class GuardedTest {
         site.log(new VolumeCommand.VolumeDropped(first)).orThrow();
         start(6);
         long hourMs = 60 * BackupSite.MINUTE;
-        var hourly = new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(hourMs, 2 * hourMs)));
+        var hourly = scheduleWith(List.of(new SnapshotSchedule.Rule(hourMs, 2 * hourMs)));
         assertThat(Upkeep.expired(hourly, site.image(), site.volume(golden), site.nowMs))
                 .hasSize(1);
 

@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import static io.mirach.model.Attachment.Mode.READ_ONLY;
 import static io.mirach.model.Attachment.Mode.READ_WRITE;
 import static io.mirach.model.Attachment.Mode.SHARED;
+import static io.mirach.server.TestRecords.exportOf;
 import static io.mirach.server.metadata.Tenancy.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,7 +12,6 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ChapSecret;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
-import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
@@ -108,7 +108,7 @@ class HostChangesTest {
                                 outcome(MetaFixtures.attach(1, "a", "proof")),
                                 outcome(
                                         new AccessCommand.SetExport(
-                                                new Export(VM, "a", READ_WRITE, 0),
+                                                exportOf(VM, "a", READ_WRITE, 0),
                                                 false,
                                                 1000,
                                                 List.of())),

@@ -3,11 +3,11 @@ package io.mirach.server.metadata;
 import static io.mirach.model.Attachment.Mode.READ_ONLY;
 import static io.mirach.model.Attachment.Mode.READ_WRITE;
 import static io.mirach.model.Attachment.Mode.SHARED;
+import static io.mirach.server.TestRecords.exportOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ChapSecret;
-import io.mirach.model.Export;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
 import io.mirach.model.Migration;
@@ -197,9 +197,7 @@ class HostMigrationTest {
     @Test
     void anOrderThatRevokesNoGatewayLeavesTheirMigration() {
         succeed(MetaFixtures.attach(1, "a", "proof"));
-        succeed(
-                new AccessCommand.SetExport(
-                        new Export(VM, "b", READ_WRITE, 0), false, 1, List.of()));
+        succeed(new AccessCommand.SetExport(exportOf(VM, "b", READ_WRITE, 0), false, 1, List.of()));
         succeed(
                 new AccessCommand.Attach(
                         VM, READ_ONLY, "a", "host", "proof", false, 0, List.of(), 0));

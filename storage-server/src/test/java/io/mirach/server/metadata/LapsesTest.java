@@ -1,5 +1,7 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.backupStoreOf;
+import static io.mirach.server.TestRecords.scheduleWith;
 import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static io.mirach.server.metadata.BackupSite.RULES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -125,7 +127,7 @@ class LapsesTest {
     void itsSnapshotScheduleReturnsToo() {
         var hourly =
                 Optional.of(
-                        new SnapshotSchedule(
+                        scheduleWith(
                                 List.of(new SnapshotSchedule.Rule(60 * MINUTE, 600 * MINUTE))));
         site.log(new VolumeCommand.SetSchedule(db, hourly)).orThrow();
         trash(db);
@@ -179,7 +181,7 @@ class LapsesTest {
         trash(db);
         site.change(
                 new BackupChange.AddStore(
-                        new BackupStore("paris", "/paris", store.id(), false, false)));
+                        backupStoreOf("paris", "/paris", store.id(), false, false)));
         bringBack(db, "db");
         assertThat(warnings()).singleElement().asString().contains("db", "cannot write");
         site.change(new BackupChange.AddStore(store));
@@ -228,7 +230,7 @@ class LapsesTest {
     void schedulesInOtherStoresContinueAfterAFailback() {
         site.change(
                 new BackupChange.AddStore(
-                        new BackupStore("rome", "/rome", new UUID(6, 6), true, true)));
+                        backupStoreOf("rome", "/rome", new UUID(6, 6), true, true)));
         site.change(
                 new BackupChange.SetSchedule(
                         List.of(db), "rome", RULES, false, site.nowMs, site.seed));
@@ -254,7 +256,7 @@ class LapsesTest {
         site.change(new BackupChange.Unschedule(chain));
         site.change(
                 new BackupChange.AddStore(
-                        new BackupStore(
+                        backupStoreOf(
                                 "paris",
                                 "/paris",
                                 site.backups().store("paris").id(),

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.grantOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -220,6 +221,6 @@ class MetaRebuildTest {
     }
 
     private static Grant grant(Role role, String... projects) {
-        return new Grant(role, "name", List.of(projects), List.of(), 0);
+        return grantOf(role, "name", List.of(projects), List.of(), 0);
     }
 }

@@ -1,5 +1,7 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.exportOf;
+import static io.mirach.server.TestRecords.nodeOf;
 import static io.mirach.server.metadata.MetaFixtures.admitted;
 import static io.mirach.server.metadata.MetaFixtures.after;
 import static io.mirach.server.metadata.MetaFixtures.attach;
@@ -11,7 +13,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
-import io.mirach.model.Export;
 import io.mirach.model.IoLimits;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.PlacementGroup;
@@ -94,7 +95,7 @@ class MetaTransitionTest {
                         add,
                         create("vm1"),
                         new AccessCommand.SetExport(
-                                new Export(new VolumeId(1), "gw1", Attachment.Mode.READ_WRITE, 0),
+                                exportOf(new VolumeId(1), "gw1", Attachment.Mode.READ_WRITE, 0),
                                 false,
                                 0,
                                 List.of()));
@@ -123,7 +124,7 @@ class MetaTransitionTest {
         MetaState formed = after(form());
         StorageNode old = MetaFixtures.node(1);
         StorageNode moved =
-                new StorageNode(
+                nodeOf(
                         old.name(),
                         old.dataDirs(),
                         "10.0.0.1:1",
@@ -135,7 +136,7 @@ class MetaTransitionTest {
         assertThat(image(after).nodes().get("node-1")).isEqualTo(moved);
         assertThat(image(after).version()).isEqualTo(2);
         StorageNode otherDirs =
-                new StorageNode(
+                nodeOf(
                         old.name(),
                         MetaFixtures.node(2).dataDirs(),
                         old.nativeAddress(),
@@ -164,7 +165,7 @@ class MetaTransitionTest {
     }
 
     private static StorageNode at(String address, DataDir dir) {
-        return new StorageNode("node-1", List.of(dir), address, address, "", "", Map.of());
+        return nodeOf("node-1", List.of(dir), address, address, "", "", Map.of());
     }
 
     @Test
@@ -270,7 +271,7 @@ class MetaTransitionTest {
                         create("vm1"),
                         new NodeCommand.AddGateway(MetaFixtures.gateway("gw1")),
                         new AccessCommand.SetExport(
-                                new Export(VOLUME, "gw1", Attachment.Mode.READ_WRITE, 0),
+                                exportOf(VOLUME, "gw1", Attachment.Mode.READ_WRITE, 0),
                                 false,
                                 0,
                                 List.of()));

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.nodeOf;
 import static io.mirach.server.metadata.MetaFixtures.dir;
 import static io.mirach.server.metadata.MetaFixtures.form;
 import static io.mirach.server.metadata.MetaFixtures.node;
@@ -70,8 +71,7 @@ class NodeChangesTest {
     void nameAndDataDirsAreNotGivenTwice() {
         assertRefused(new NodeCommand.AddNode(node(2), List.of()), ErrorCode.CONFLICT, "already");
         StorageNode sameDir =
-                new StorageNode(
-                        "node-5", node(2).dataDirs(), "a:1", "a:2", "", "", node(2).labels());
+                nodeOf("node-5", node(2).dataDirs(), "a:1", "a:2", "", "", node(2).labels());
         assertRefused(
                 new NodeCommand.AddNode(sameDir, List.of()), ErrorCode.CONFLICT, "used before");
     }
@@ -79,7 +79,7 @@ class NodeChangesTest {
     @Test
     void lostDataDirsAreReplacedAndNeverComeBack() {
         StorageNode anew =
-                new StorageNode(
+                nodeOf(
                         "node-2",
                         List.of(new DataDir(dir(22), "127.0.0.1:7002")),
                         node(2).nativeAddress(),
@@ -118,7 +118,7 @@ class NodeChangesTest {
     }
 
     private static StorageNode twoDirs(String name, int first, int second) {
-        return new StorageNode(
+        return nodeOf(
                 name,
                 List.of(new DataDir(dir(first), "a:1"), new DataDir(dir(second), "a:2")),
                 "a:3",
@@ -138,7 +138,7 @@ class NodeChangesTest {
                 ErrorCode.CONFLICT,
                 "meanwhile");
         StorageNode moved =
-                new StorageNode(
+                nodeOf(
                         "node-1",
                         node(1).dataDirs(),
                         "other:1",

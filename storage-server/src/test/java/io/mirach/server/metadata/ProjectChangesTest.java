@@ -172,15 +172,20 @@ class ProjectChangesTest {
         return taken;
     }
 
+    private static Project.Quota fiveBytes(Optional<Long> trashBytes, Optional<Long> lockMs) {
+        return new Project.Quota(5, -1, -1, trashBytes, lockMs, Optional.empty());
+    }
+
     @Test
     void onlyANewProjectWithAQuotaGetsDefaults() throws Exception {
         assertThat(limit("new", "{'maxBytes': 5}"))
-                .isEqualTo(new Project.Quota(5, -1, -1, Optional.of(10L), Optional.of(366 * DAY)));
+                .isEqualTo(fiveBytes(Optional.of(10L), Optional.of(366 * DAY)));
         assertThat(limit("named", "{'maxBytes': 5, 'maxTrashBytes': -1, 'maxLockMs': 0}"))
-                .isEqualTo(new Project.Quota(5, -1, -1, Optional.empty(), Optional.of(0L)));
+                .isEqualTo(fiveBytes(Optional.empty(), Optional.of(0L)));
         assertThat(limit("free", "{}")).isEqualTo(Project.Quota.NONE);
         for (String old : List.of("free", VolumeLabels.DEFAULT_PROJECT)) {
-            assertThat(limit(old, "{'maxBytes': 5}")).isEqualTo(new Project.Quota(5, -1, -1));
+            assertThat(limit(old, "{'maxBytes': 5}"))
+                    .isEqualTo(fiveBytes(Optional.empty(), Optional.empty()));
         }
     }
 

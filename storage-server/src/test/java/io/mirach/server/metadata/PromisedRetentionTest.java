@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.scheduleWith;
 import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -272,7 +273,7 @@ class PromisedRetentionTest {
     }
 
     private SnapshotSchedule snapshots(SnapshotSchedule.Rule rule, Optional<Long> graceMs) {
-        var asked = Optional.of(new SnapshotSchedule(List.of(rule)));
+        var asked = Optional.of(scheduleWith(List.of(rule)));
         var next = new SnapshotRescheduling(site.volume(db), asked, graceMs, time()).next();
         site.log(new VolumeCommand.SetSchedule(db, next)).orThrow();
         return next.orElseThrow();

@@ -1,5 +1,7 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.grantOf;
+
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -155,7 +157,7 @@ final class RandomCommands {
                             .get(random.nextInt(4));
             return Json.mapper()
                     .valueToTree(
-                            new Grant(
+                            grantOf(
                                     role,
                                     TEXTS[random.nextInt(4)],
                                     List.of(),

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.grantOf;
 import static io.mirach.server.metadata.FilledRecords.ID;
 import static io.mirach.server.metadata.FilledRecords.NAME;
 import static io.mirach.server.metadata.FilledRecords.NUMBER;
@@ -96,7 +97,7 @@ class RecoveredFieldsTest {
         given.put("Trust.grants", grants());
         given.put(
                 "Security.disabled",
-                Map.of("disabled", new Grant(Role.VIEWER, "vera", List.of(), List.of(), NUMBER)));
+                Map.of("disabled", grantOf(Role.VIEWER, "vera", List.of(), List.of(), NUMBER)));
         // A volume in the trash has neither a schedule nor a follower.
         if (trashed) {
             given.put("MetaState.backups", Backups.NONE);
@@ -179,7 +180,7 @@ class RecoveredFieldsTest {
                         NUMBER,
                         HEAD,
                         Map.of(NUMBER, 0L, HEAD.value(), NUMBER),
-                        Optional.of(new Origin(VOLUME, NUMBER, true)),
+                        Optional.of(new Origin(VOLUME, NUMBER, true, Optional.empty())),
                         Optional.empty());
         MetaCommand adoption =
                 new RecoveryCommand.AdoptVolume(VOLUME, Map.of(GROUP, -1L), List.of(held));

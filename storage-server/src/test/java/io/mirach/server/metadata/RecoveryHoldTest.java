@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.scheduleWith;
 import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -158,7 +159,7 @@ class RecoveryHoldTest {
 
     private void followSchedule(int minutes, RecoveryHold hold) {
         SnapshotSchedule schedule =
-                new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(MINUTE, 2 * MINUTE)));
+                scheduleWith(List.of(new SnapshotSchedule.Rule(MINUTE, 2 * MINUTE)));
         site.log(new VolumeCommand.SetSchedule(db, Optional.of(schedule))).orThrow();
         for (int i = 0; i < minutes; i++) {
             site.nowMs += MINUTE;

@@ -3,10 +3,10 @@ package io.mirach.server.metadata;
 import static io.mirach.model.Attachment.Mode.READ_ONLY;
 import static io.mirach.model.Attachment.Mode.READ_WRITE;
 import static io.mirach.model.Attachment.Mode.SHARED;
+import static io.mirach.server.TestRecords.exportOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
-import io.mirach.model.Export;
 import io.mirach.model.ReservationState;
 import io.mirach.model.Reservations;
 import io.mirach.model.Reservations.Access;
@@ -99,7 +99,7 @@ class ReservationChangesTest {
     }
 
     private static MetaCommand export(Attachment.Mode mode, boolean force) {
-        return new AccessCommand.SetExport(new Export(VM, "g1", mode, 0), force, 0, List.of());
+        return new AccessCommand.SetExport(exportOf(VM, "g1", mode, 0), force, 0, List.of());
     }
 
     @ParameterizedTest

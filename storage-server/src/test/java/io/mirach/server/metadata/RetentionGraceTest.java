@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.scheduleWith;
 import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -135,13 +136,13 @@ class RetentionGraceTest {
             site.settle();
             site.nowMs += 60 * MINUTE;
         }
-        var hourly = new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(60 * MINUTE, 7 * DAY)));
+        var hourly = scheduleWith(List.of(new SnapshotSchedule.Rule(60 * MINUTE, 7 * DAY)));
         site.log(new VolumeCommand.SetSchedule(db, Optional.of(hourly).filter(any -> !wasOff)))
                 .orThrow();
         var change =
                 new SnapshotRescheduling(
                         site.volume(db),
-                        Optional.of(new SnapshotSchedule(List.of(DAILY.periods()))),
+                        Optional.of(scheduleWith(List.of(DAILY.periods()))),
                         Optional.empty(),
                         agreed());
         assertThat(change.preview(site.image()).expiring())

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.nbdGateway;
 import static io.mirach.server.metadata.Tenancy.ROOT;
 import static io.mirach.server.metadata.Tenancy.enrol;
 import static io.mirach.server.metadata.Tenancy.enrolled;
@@ -59,7 +60,7 @@ class ReturningKeyTest {
         joined(red, "red's key", "hv2");
         joined(blue, "blue's key", "hv");
 
-        Gateway late = new Gateway("hv", "red-host", List.of("nbd://127.0.0.1:1"));
+        Gateway late = nbdGateway("hv", "red-host", List.of("nbd://127.0.0.1:1"));
         cluster.order(former, new NodeCommand.AddGateway(late));
 
         assertThat(cluster.image().gateways().get("hv")).isEqualTo(MetaFixtures.nvmeGateway("hv"));

@@ -320,7 +320,8 @@ class RightsTest {
                         List.of(),
                         1000,
                         Optional.empty(),
-                        Optional.of(1000L)));
+                        Optional.of(1000L),
+                        Optional.empty()));
     }
 
     private Caller enrolledBy(Caller platform) {

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.grantOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -57,7 +58,7 @@ class SecurityTest {
     }
 
     private static Grant user(Role role) {
-        return new Grant(role, "alice", List.of(), List.of(), 1000);
+        return grantOf(role, "alice", List.of(), List.of(), 1000);
     }
 
     @Test
@@ -114,7 +115,7 @@ class SecurityTest {
 
     @Test
     void aGatewayThatIsRemovedLosesItsKey() {
-        invite(new Grant(Role.GATEWAY, "hv", List.of(), List.of(), 0), false);
+        invite(grantOf(Role.GATEWAY, "hv", List.of(), List.of(), 0), false);
         apply(new TrustCommand.Redeem(CODE, KEY, "hv", 1));
         apply(new NodeCommand.AddGateway(MetaFixtures.gateway("hv")));
 
@@ -192,7 +193,7 @@ class SecurityTest {
         String token = Sha256.ofText("token");
         apply(new TrustCommand.AddToken(token, user(Role.VIEWER), 0));
         apply(new NodeCommand.AddGateway(MetaFixtures.gateway("keyless")));
-        invite(new Grant(Role.GATEWAY, "invited", List.of(), List.of(), 0), false);
+        invite(grantOf(Role.GATEWAY, "invited", List.of(), List.of(), 0), false);
         assertThat(enrol(KEY, "hv", "red")).isEqualTo(ErrorCode.OK);
         apply(new NodeCommand.AddGateway(MetaFixtures.gateway("hv")));
         Trust before = trust();

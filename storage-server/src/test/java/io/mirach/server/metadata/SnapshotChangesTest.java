@@ -1,5 +1,7 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.sealingOf;
+import static io.mirach.server.TestRecords.snapshotOf;
 import static io.mirach.server.metadata.MetaFixtures.admitted;
 import static io.mirach.server.metadata.MetaFixtures.attach;
 import static io.mirach.server.metadata.MetaFixtures.create;
@@ -73,11 +75,10 @@ class SnapshotChangesTest {
         admitAll();
         assertThat(apply(take("one")).id()).isEqualTo(SNAPSHOT);
         assertThat(volume().head()).isEqualTo(SECOND);
-        assertThat(volume().sealing()).contains(new Sealing(SNAPSHOT, FIRST, SECOND));
+        assertThat(volume().sealing()).contains(sealingOf(SNAPSHOT, FIRST, SECOND));
         assertThat(volume().snapshots())
                 .containsExactly(
-                        new Snapshot(
-                                SNAPSHOT, "one", FIRST, 1 << 30, Snapshot.State.SEALING, 5000));
+                        snapshotOf(SNAPSHOT, "one", FIRST, 1 << 30, Snapshot.State.SEALING, 5000));
         apply(new SnapshotCommand.LayerSealed(ID, SNAPSHOT)).orThrow();
         assertThat(volume().sealing()).isEmpty();
         assertThat(volume().head()).isEqualTo(SECOND);
@@ -99,7 +100,7 @@ class SnapshotChangesTest {
         assertThat(volume().seals()).as("nobody is told of it").isEmpty();
         apply(new SnapshotCommand.LayerSealed(ID, SNAPSHOT)).orThrow();
         assertThat(volume().head()).isEqualTo(SECOND);
-        assertThat(volume().seals()).containsExactly(new Sealing(SNAPSHOT, FIRST, SECOND));
+        assertThat(volume().seals()).containsExactly(sealingOf(SNAPSHOT, FIRST, SECOND));
         assertThat(volume().snapshotNamed("one").orElseThrow().state())
                 .isEqualTo(Snapshot.State.READY);
     }
@@ -184,7 +185,7 @@ class SnapshotChangesTest {
         apply(new SnapshotCommand.AbortSnapshot(ID, SNAPSHOT)).orThrow();
         assertThat(volume().head()).as("writers go on").isEqualTo(SECOND);
         assertThat(volume().snapshotNamed("one")).isEmpty();
-        assertThat(volume().sealing()).contains(new Sealing(SNAPSHOT, FIRST, SECOND));
+        assertThat(volume().sealing()).contains(sealingOf(SNAPSHOT, FIRST, SECOND));
         assertThat(apply(take("one")).code()).isEqualTo(ErrorCode.SNAPSHOT_NOT_READY);
         apply(new SnapshotCommand.LayerSealed(ID, SNAPSHOT)).orThrow();
         assertThat(volume().sealing()).isEmpty();
@@ -192,8 +193,7 @@ class SnapshotChangesTest {
         apply(take("one")).orThrow();
         apply(new SnapshotCommand.LayerSealed(ID, 2)).orThrow();
         assertThat(volume().seals())
-                .containsExactly(
-                        new Sealing(1, FIRST, SECOND), new Sealing(2, SECOND, new LayerId(3)));
+                .containsExactly(sealingOf(1, FIRST, SECOND), sealingOf(2, SECOND, new LayerId(3)));
         assertThat(volume().firstLayer()).isEqualTo(FIRST);
     }
 
@@ -269,8 +269,8 @@ class SnapshotChangesTest {
                 .containsExactly("one", "two", "before");
         assertThat(volume().seals())
                 .containsExactly(
-                        new Sealing(1, FIRST, SECOND),
-                        new Sealing(2, SECOND, new LayerId(3)),
+                        sealingOf(1, FIRST, SECOND),
+                        sealingOf(2, SECOND, new LayerId(3)),
                         new Sealing(3, new LayerId(3), new LayerId(4), base));
         apply(take("four")).orThrow();
         assertThat(volume().tree().under(4)).contains(SNAPSHOT);

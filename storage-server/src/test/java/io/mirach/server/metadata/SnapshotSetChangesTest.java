@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.sealingOf;
 import static io.mirach.server.metadata.MetaFixtures.admitted;
 import static io.mirach.server.metadata.MetaFixtures.attach;
 import static io.mirach.server.metadata.MetaFixtures.create;
@@ -10,7 +11,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
-import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -111,7 +111,7 @@ class SnapshotSetChangesTest {
         sealed(DATA);
         assertThat(volume(LOG).sealing())
                 .as("yet to come")
-                .contains(new Sealing(LOG_HEAD.value(), LOG_HEAD, new LayerId(4)));
+                .contains(sealingOf(LOG_HEAD.value(), LOG_HEAD, new LayerId(4)));
         MetaReply again = take("night", DATA, LOG);
         assertThat(again.code()).isEqualTo(ErrorCode.SNAPSHOT_NOT_READY);
         assertThat(again.detail()).contains("volume log ");

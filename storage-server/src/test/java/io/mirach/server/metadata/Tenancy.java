@@ -1,5 +1,7 @@
 package io.mirach.server.metadata;
 
+import static io.mirach.server.TestRecords.grantOf;
+
 import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
@@ -71,7 +73,7 @@ final class Tenancy {
     }
 
     static Grant grant(Role role, String name, String... projects) {
-        return new Grant(role, name, List.of(projects), List.of(), role.isUser() ? 1000 : 0);
+        return grantOf(role, name, List.of(projects), List.of(), role.isUser() ? 1000 : 0);
     }
 
     static MetaCommand enrol(Caller gateway, String project) {
@@ -128,7 +130,8 @@ final class Tenancy {
                         ? Optional.empty()
                         : Optional.of(new Audience(Optional.empty(), List.of(clients)));
         return new AccessCommand.SetExport(
-                new Export(volume, gateway, Attachment.Mode.READ_WRITE, 0, audience),
+                new Export(
+                        volume, gateway, Attachment.Mode.READ_WRITE, 0, audience, Optional.empty()),
                 true,
                 0,
                 List.of());

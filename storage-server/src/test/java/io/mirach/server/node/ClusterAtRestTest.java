@@ -1,5 +1,8 @@
 package io.mirach.server.node;
 
+import static io.mirach.server.TestRecords.exportOf;
+import static io.mirach.server.TestRecords.replicaSetOf;
+import static io.mirach.server.TestRecords.scheduleWith;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.client.routing.ClusterRouting;
@@ -11,14 +14,12 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
-import io.mirach.model.Export;
 import io.mirach.model.GroupTable;
 import io.mirach.model.Lifecycle;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
-import io.mirach.model.ReplicaSet;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Trashed;
@@ -334,7 +335,7 @@ class ClusterAtRestTest {
                         Optional.empty()));
         log.log(
                         new AccessCommand.SetExport(
-                                new Export(VM1, "gw1", Attachment.Mode.READ_WRITE, 0),
+                                exportOf(VM1, "gw1", Attachment.Mode.READ_WRITE, 0),
                                 false,
                                 0,
                                 List.of()))
@@ -344,7 +345,7 @@ class ClusterAtRestTest {
                         new VolumeCommand.SetSchedule(
                                 VM1,
                                 Optional.of(
-                                        new SnapshotSchedule(
+                                        scheduleWith(
                                                 List.of(
                                                         new SnapshotSchedule.Rule(
                                                                 DAY.toMillis(),
@@ -412,7 +413,7 @@ class ClusterAtRestTest {
                 image().volumes()
                         .get(VM1)
                         .inState(Volume.State.AVAILABLE)
-                        .with(Lifecycle.NEW.with(Optional.of(new Trashed(1, 2))));
+                        .with(Lifecycle.NEW.with(Optional.of(new Trashed(1, 2, false))));
         ClusterImage trashed = recovered().with(image().volumes().with(expired));
         List<Step> open = planned(leader, trashed, true, Optional.empty());
         assertThat(open).doesNotHaveAnyElementsOfTypes(VolumeStep.PurgeVolume.class);
@@ -429,8 +430,7 @@ class ClusterAtRestTest {
         GroupTable groups = old.placementGroups();
         for (PlacementGroup group : old.placementGroups().values()) {
             long version = MetaGeneration.of(metaGroupId) + (group.id().value() == 3 ? 1 : 0);
-            groups =
-                    groups.with(group.with(new ReplicaSet(version, group.replicaSet().replicas())));
+            groups = groups.with(group.with(replicaSetOf(version, group.replicaSet().replicas())));
         }
         return new ClusterImage(
                 old.version(),

@@ -127,7 +127,7 @@ public final class SimulatedNode {
                         ChunkServiceConfig.defaults(dirs.size()),
                         new NodeConfig.Replication(
                                 32 * MIB, 0, 0, 32 * MIB, 16 * MIB, REPLACE_AFTER, Duration.ZERO),
-                        new LoopConfig(1),
+                        new LoopConfig(1, LoopConfig.DEFAULT_BUSY_POLL),
                         Duration.ofSeconds(10),
                         TRASH_KEEP,
                         List.of(),

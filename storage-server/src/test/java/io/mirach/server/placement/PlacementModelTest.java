@@ -1,5 +1,7 @@
 package io.mirach.server.placement;
 
+import static io.mirach.server.TestRecords.nodeOf;
+import static io.mirach.server.TestRecords.replicaSetOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -82,7 +84,7 @@ class PlacementModelTest {
                 new NodeCommand.FormCluster(
                         MetaFixtures.CLUSTER,
                         MetaFixtures.META_GROUP,
-                        new ReplicaSet(1, meta),
+                        replicaSetOf(1, meta),
                         all,
                         placed,
                         Optional.empty()));
@@ -102,7 +104,7 @@ class PlacementModelTest {
         for (int i = 0; i < 2; i++) {
             dirs.add(new DataDir(new UUID(4, drawn++), name + ":" + i));
         }
-        return new StorageNode(name, dirs, name + ":8", name + ":9", "", "rack-" + rack, Map.of());
+        return nodeOf(name, dirs, name + ":8", name + ":9", "", "rack-" + rack, Map.of());
     }
 
     private boolean isUp(UUID dir) {

@@ -1,5 +1,6 @@
 package io.mirach.server.placement;
 
+import static io.mirach.server.TestRecords.nodeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,7 +27,7 @@ class ReplicaPlacementTest {
         for (int i = 0; i < dirs; i++) {
             dataDirs.add(new DataDir(new UUID(name.hashCode(), i), "h:" + (i + 1)));
         }
-        return new StorageNode(name, dataDirs, "h:1", "h:2", zone, rack, Map.of());
+        return nodeOf(name, dataDirs, "h:1", "h:2", zone, rack, Map.of());
     }
 
     /** On empty disks of one size. */

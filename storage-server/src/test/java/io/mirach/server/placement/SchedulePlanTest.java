@@ -1,5 +1,7 @@
 package io.mirach.server.placement;
 
+import static io.mirach.server.TestRecords.scheduleWith;
+import static io.mirach.server.TestRecords.snapshotOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,7 +27,7 @@ class SchedulePlanTest {
     // A midnight.
     private static final long START = 20_000 * DAY;
     private static final SnapshotSchedule THREE_RULES =
-            new SnapshotSchedule(
+            scheduleWith(
                     List.of(
                             new Rule(10 * SECOND, 5 * MINUTE),
                             new Rule(5 * MINUTE, HOUR),
@@ -35,11 +37,11 @@ class SchedulePlanTest {
 
     private Snapshot at(long atMs) {
         long id = nextId++;
-        return new Snapshot(id, "s" + id, new LayerId(id), 1 << 20, Snapshot.State.READY, atMs);
+        return snapshotOf(id, "s" + id, new LayerId(id), 1 << 20, Snapshot.State.READY, atMs);
     }
 
     private static SnapshotSchedule every(long everyMs, long keepMs) {
-        return new SnapshotSchedule(List.of(new Rule(everyMs, keepMs)));
+        return scheduleWith(List.of(new Rule(everyMs, keepMs)));
     }
 
     @Test

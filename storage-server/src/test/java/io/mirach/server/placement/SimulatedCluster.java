@@ -1,5 +1,7 @@
 package io.mirach.server.placement;
 
+import static io.mirach.server.TestRecords.nodeOf;
+import static io.mirach.server.TestRecords.replicaSetOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -90,8 +92,7 @@ public final class SimulatedCluster {
                     new ClusterSight.Room(
                             0, bytes, bytes, true, false, id.toString(), deviceClass));
         }
-        StorageNode node =
-                new StorageNode(name, dirs, name + ":80", name + ":81", zone, rack, Map.of());
+        StorageNode node = nodeOf(name, dirs, name + ":80", name + ":81", zone, rack, Map.of());
         if (state.image().isEmpty()) {
             founders.add(node);
         } else {
@@ -115,7 +116,7 @@ public final class SimulatedCluster {
                 new NodeCommand.FormCluster(
                         newId(),
                         newId(),
-                        new ReplicaSet(1, meta),
+                        replicaSetOf(1, meta),
                         founders,
                         named(ReplicaPlacement.first(founders, empty, Map.of(), pool)),
                         Optional.of(pool)));

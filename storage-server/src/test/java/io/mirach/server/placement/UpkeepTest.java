@@ -1,5 +1,6 @@
 package io.mirach.server.placement;
 
+import static io.mirach.server.TestRecords.scheduleWith;
 import static io.mirach.server.metadata.MetaFixtures.after;
 import static io.mirach.server.metadata.MetaFixtures.create;
 import static io.mirach.server.metadata.MetaFixtures.form;
@@ -28,9 +29,7 @@ class UpkeepTest {
     private static final MetaCommand HOURLY =
             new VolumeCommand.SetSchedule(
                     ID,
-                    Optional.of(
-                            new SnapshotSchedule(
-                                    List.of(new SnapshotSchedule.Rule(HOUR, 2 * HOUR)))));
+                    Optional.of(scheduleWith(List.of(new SnapshotSchedule.Rule(HOUR, 2 * HOUR)))));
 
     private static ClusterImage image(MetaCommand... more) {
         List<MetaCommand> commands =

@@ -1,5 +1,6 @@
 package io.mirach.server.placement;
 
+import static io.mirach.server.TestRecords.scheduleWith;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -52,7 +53,7 @@ class VolumeAgendaTest {
     @Test
     void aScheduleWaitsUntilTheNodesHaveMemoryForItsSnapshot() {
         VolumeId id = new VolumeId(1);
-        var hourly = new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(HOUR, HOUR)));
+        var hourly = scheduleWith(List.of(new SnapshotSchedule.Rule(HOUR, HOUR)));
         MetaState scheduled =
                 MetaFixtures.after(
                         MetaFixtures.form(),
@@ -77,8 +78,7 @@ class VolumeAgendaTest {
                     new VolumeCommand.SetSchedule(
                             id,
                             Optional.of(
-                                    new SnapshotSchedule(
-                                            List.of(new SnapshotSchedule.Rule(HOUR, HOUR))))));
+                                    scheduleWith(List.of(new SnapshotSchedule.Rule(HOUR, HOUR))))));
         }
         agenda.plan(map.image(), HOUR, true).forEach(map::take);
         List<Step> seals = agenda.plan(map.image(), HOUR + 1, false);

@@ -1,5 +1,9 @@
 package io.mirach.server.scale;
 
+import static io.mirach.server.TestRecords.bareVolume;
+import static io.mirach.server.TestRecords.exportOf;
+import static io.mirach.server.TestRecords.scheduleWith;
+import static io.mirach.server.TestRecords.snapshotOf;
 import static io.mirach.server.scale.SeededCluster.cpuMs;
 import static io.mirach.server.scale.SeededCluster.heapMib;
 import static io.mirach.server.scale.SeededCluster.print;
@@ -14,7 +18,6 @@ import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.Pulse;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Export;
 import io.mirach.model.LayerId;
 import io.mirach.model.Lifecycle;
 import io.mirach.model.PlacementGroupId;
@@ -110,7 +113,7 @@ public final class MapCosts {
         Lifecycle daily =
                 Lifecycle.NEW.scheduled(
                         Optional.of(
-                                new SnapshotSchedule(
+                                scheduleWith(
                                         List.of(
                                                 new SnapshotSchedule.Rule(
                                                         DAY_MS, (SNAPSHOTS + 1) * DAY_MS)))));
@@ -121,7 +124,7 @@ public final class MapCosts {
                 long atMs = nowMs - (SNAPSHOTS - age) * DAY_MS;
                 long id = age * volumes + number;
                 snapshots.add(
-                        new Snapshot(
+                        snapshotOf(
                                         id,
                                         SnapshotSchedule.nameAt(atMs),
                                         new LayerId(id),
@@ -136,7 +139,7 @@ public final class MapCosts {
                             .toList();
             table =
                     table.with(
-                            new Volume(
+                            bareVolume(
                                             new VolumeId(number),
                                             "vm-" + number,
                                             100L << 30,
@@ -151,7 +154,14 @@ public final class MapCosts {
         Project full =
                 new Project(
                         VolumeLabels.DEFAULT_PROJECT,
-                        new Project.Quota(Project.Quota.UNLIMITED, Project.Quota.UNLIMITED, 0));
+                        new Project.Quota(
+                                Project.Quota.UNLIMITED,
+                                Project.Quota.UNLIMITED,
+                                0,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty()),
+                        Optional.empty());
         return new MetaState(
                 Optional.of(
                         image.at(2L * SNAPSHOTS * volumes)
@@ -294,7 +304,7 @@ public final class MapCosts {
         for (int i = 0; i < PER_GATEWAY; i++) {
             meta.change(
                             new AccessCommand.SetExport(
-                                    new Export(
+                                    exportOf(
                                             new VolumeId(volumes - i),
                                             "real",
                                             Attachment.Mode.READ_WRITE,

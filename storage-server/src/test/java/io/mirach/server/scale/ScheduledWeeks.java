@@ -1,5 +1,6 @@
 package io.mirach.server.scale;
 
+import static io.mirach.server.TestRecords.scheduleWith;
 import static io.mirach.server.scale.SeededCluster.heapMib;
 import static io.mirach.server.scale.SeededCluster.print;
 import static io.mirach.server.scale.SeededCluster.until;
@@ -40,7 +41,7 @@ public final class ScheduledWeeks {
     private static final long HOUR_MS = 3_600_000;
     private static final long DAY_MS = 24 * HOUR_MS;
     private static final SnapshotSchedule SCHEDULE =
-            new SnapshotSchedule(
+            scheduleWith(
                     List.of(
                             new SnapshotSchedule.Rule(10_000, HOUR_MS),
                             new SnapshotSchedule.Rule(HOUR_MS, DAY_MS),

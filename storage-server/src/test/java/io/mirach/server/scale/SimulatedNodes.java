@@ -1,5 +1,8 @@
 package io.mirach.server.scale;
 
+import static io.mirach.server.TestRecords.nodeOf;
+import static io.mirach.server.TestRecords.replicaSetOf;
+
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutingConfig;
 import io.mirach.client.transport.EventLoops;
@@ -14,7 +17,6 @@ import io.mirach.model.GroupTable;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
-import io.mirach.model.ReplicaSet;
 import io.mirach.model.ScrubTimes;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.JsonBody;
@@ -113,7 +115,7 @@ final class SimulatedNodes implements AutoCloseable {
             servers.add(server);
             String address = server.address().toString();
             nodes.add(
-                    new StorageNode(
+                    nodeOf(
                             name,
                             Stream.generate(() -> new DataDir(UUID.randomUUID(), address))
                                     .limit(DIRS)
@@ -159,9 +161,13 @@ final class SimulatedNodes implements AutoCloseable {
                             new PlacementGroup(
                                             new PlacementGroupId(groups.size() + 1),
                                             UUID.randomUUID(),
-                                            new ReplicaSet(1, replicas),
+                                            replicaSetOf(1, replicas),
                                             replicas.get(0).dataDir(),
-                                            PlacementGroup.State.ACTIVE)
+                                            PlacementGroup.State.ACTIVE,
+                                            ScrubTimes.NEVER,
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            Optional.empty())
                                     .with(new ScrubTimes(nowMs, 0)));
         }
         return image.withNodes(all).with(groups);

@@ -1,5 +1,6 @@
 package io.mirach.server.security;
 
+import static io.mirach.server.TestRecords.nbdGateway;
 import static io.mirach.server.security.ClosedCluster.SOON;
 import static io.mirach.server.security.ClosedCluster.codeOf;
 import static io.mirach.server.security.ClosedCluster.done;
@@ -18,7 +19,6 @@ import io.mirach.admin.access.SecurityView;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
-import io.mirach.model.Gateway;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
@@ -78,7 +78,7 @@ class ClosingIT {
             nodes.awaitHealthy();
             Keyring keyring = cluster.gatewayKeyring("hv");
             MirachClient gateway = cluster.client("hv", Credentials.ofMachine(keyring));
-            done(gateway.registerGateway(new Gateway("hv", "host", List.of())));
+            done(gateway.registerGateway(nbdGateway("hv", "host", List.of())));
             AttachedVolume volume = done(gateway.attach("vm", Attachment.Mode.READ_WRITE));
             AtomicBoolean enough = new AtomicBoolean();
             FutureTask<Void> guest =

@@ -38,7 +38,9 @@ class JavaClientIT {
                 public static void main(String[] args) throws Exception {
                     var json = Json.mapper();
                     var labels = io.mirach.model.VolumeLabels.NONE;
-                    var create = new CreateVolumeRequest(args[1], 1 << 20, 0, true, labels);
+                    var strict = new VolumeSettings(Optional.of(true), Optional.empty()).options();
+                    var create = new CreateVolumeRequest(
+                            args[1], 1 << 20, 0, labels, Optional.empty(), Optional.empty(), strict);
                     var change = new VolumeSettings(Optional.of(false), Optional.empty());
                     create = json.readValue(json.writeValueAsString(create), create.getClass());
                     change = json.readValue(json.writeValueAsString(change), change.getClass());

@@ -1,5 +1,6 @@
 package io.mirach.server.security;
 
+import static io.mirach.server.TestRecords.grantOf;
 import static io.mirach.server.security.ClosedCluster.SOON;
 import static io.mirach.server.security.ClosedCluster.codeOf;
 import static io.mirach.server.security.ClosedCluster.done;
@@ -154,7 +155,7 @@ class KeysIT {
         for (Grant forged :
                 List.of(
                         Grant.ofNode("node-2"),
-                        new Grant(Role.GATEWAY, "hv", List.of(), List.of(), 0))) {
+                        grantOf(Role.GATEWAY, "hv", List.of(), List.of(), 0))) {
             Keyring thief = Keyring.open(folder.resolve("thief-" + forged.name()));
             thief.join(
                     trust(),

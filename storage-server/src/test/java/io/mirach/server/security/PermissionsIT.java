@@ -1,5 +1,7 @@
 package io.mirach.server.security;
 
+import static io.mirach.server.TestRecords.labelledVolume;
+import static io.mirach.server.TestRecords.nbdGateway;
 import static io.mirach.server.security.ClosedCluster.codeOf;
 import static io.mirach.server.security.ClosedCluster.done;
 import static io.mirach.server.security.ClosedCluster.read;
@@ -11,7 +13,6 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateSnapshotSetRequest;
-import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.ExportRequest;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.ProjectView;
@@ -23,7 +24,6 @@ import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
 import io.mirach.model.BlockRange;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Gateway;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
@@ -94,8 +94,7 @@ class PermissionsIT {
     }
 
     private VolumeView create(AdminClient client, String name, String project) {
-        return client.createVolume(
-                new CreateVolumeRequest(name, SIZE, 0, false, new VolumeLabels(project, Map.of())));
+        return client.createVolume(labelledVolume(name, SIZE, new VolumeLabels(project, Map.of())));
     }
 
     @Test
@@ -196,7 +195,7 @@ class PermissionsIT {
         Credentials key = cluster.gateway("red-host", "red");
         done(
                 cluster.client("red-host", key)
-                        .registerGateway(new Gateway("red-host", "host", List.of())));
+                        .registerGateway(nbdGateway("red-host", "host", List.of())));
         assertThat(red.gateways()).extracting(GatewayView::name).containsExactly("red-host");
         assertThat(blue.gateways()).isEmpty();
         assertThat(
@@ -206,9 +205,7 @@ class PermissionsIT {
                                                 "blue-db",
                                                 new ExportRequest(
                                                         Optional.of("red-host"),
-                                                        Attachment.Mode.READ_ONLY,
-                                                        false,
-                                                        Optional.empty()))))
+                                                        Attachment.Mode.READ_ONLY))))
                 .isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
         assertThat(new AccessClient(red).audit().flatMap(List::stream))
                 .isNotEmpty()
@@ -249,15 +246,11 @@ class PermissionsIT {
 
         Credentials key = cluster.gateway("taken-over");
         MirachClient thief = cluster.client("taken-over", key);
-        done(thief.registerGateway(new Gateway("taken-over", "host", List.of())));
+        done(thief.registerGateway(nbdGateway("taken-over", "host", List.of())));
         cluster.admin()
                 .export(
                         "mine",
-                        new ExportRequest(
-                                Optional.of("taken-over"),
-                                Attachment.Mode.READ_ONLY,
-                                false,
-                                Optional.empty()));
+                        new ExportRequest(Optional.of("taken-over"), Attachment.Mode.READ_ONLY));
         ClusterImage known =
                 done(
                         thief.newestImage(
@@ -279,7 +272,7 @@ class PermissionsIT {
                                 () ->
                                         done(
                                                 thief.registerGateway(
-                                                        new Gateway("honest", "host", List.of())))))
+                                                        nbdGateway("honest", "host", List.of())))))
                 .isEqualTo(ErrorCode.FORBIDDEN);
         assertThat(read(done(thief.attach("mine", Attachment.Mode.READ_ONLY)), 0)).isZero();
 

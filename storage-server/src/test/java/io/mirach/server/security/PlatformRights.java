@@ -1,5 +1,6 @@
 package io.mirach.server.security;
 
+import static io.mirach.server.TestRecords.nbdGateway;
 import static io.mirach.server.security.ClosedCluster.codeOf;
 import static io.mirach.server.security.ClosedCluster.done;
 import static io.mirach.server.security.ClosedCluster.read;
@@ -27,7 +28,6 @@ import io.mirach.admin.pool.PoolView;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
-import io.mirach.model.Gateway;
 import io.mirach.model.Project;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
@@ -67,7 +67,7 @@ final class PlatformRights {
     }
 
     private static ExportRequest at(Optional<String> gateway) {
-        return new ExportRequest(gateway, Attachment.Mode.READ_WRITE, false, Optional.empty());
+        return new ExportRequest(gateway, Attachment.Mode.READ_WRITE);
     }
 
     /** As a gateway with {@code ca} in its configuration joins. */
@@ -98,7 +98,7 @@ final class PlatformRights {
     void checkGateways() throws Exception {
         String name = "node-1.example";
         MirachClient gateway = cluster.client(name, enrolled(name));
-        done(gateway.registerGateway(new Gateway(name, "host", List.of())));
+        done(gateway.registerGateway(nbdGateway(name, "host", List.of())));
         assertThat(driver.gateways()).extracting(GatewayView::name).contains(name);
         for (String volume : List.of("ordered", "unordered")) {
             driver.createVolume(new CreateVolumeRequest(volume, MIB, 0));

@@ -1,5 +1,6 @@
 package io.mirach.server.security;
 
+import static io.mirach.server.TestRecords.nbdGateway;
 import static io.mirach.server.security.ClosedCluster.SOON;
 import static io.mirach.server.security.ClosedCluster.codeOf;
 import static io.mirach.server.security.ClosedCluster.done;
@@ -17,12 +18,12 @@ import io.mirach.client.MirachClient;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Gateway;
 import io.mirach.model.Project;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Opcode;
@@ -124,7 +125,7 @@ final class RandomTenants {
                         cluster.client(name, user),
                         cluster.client(name, key),
                         key);
-        done(tenant.gateway().registerGateway(new Gateway(name, "host", List.of())));
+        done(tenant.gateway().registerGateway(nbdGateway(name, "host", List.of())));
         tenants.add(tenant);
         return tenant;
     }
@@ -158,9 +159,7 @@ final class RandomTenants {
                                                         volume,
                                                         new ExportRequest(
                                                                 Optional.of(tenant.name()),
-                                                                Attachment.Mode.SHARED,
-                                                                false,
-                                                                Optional.empty()));
+                                                                Attachment.Mode.SHARED));
                                 case 4 ->
                                         tenant.http()
                                                 .changeVolume(
@@ -193,10 +192,10 @@ final class RandomTenants {
                         volume,
                         new VolumeSettings(
                                 Optional.empty(),
-                                Optional.empty(),
                                 Optional.of(
                                         new VolumeLabels.Change(
-                                                Optional.of(project), Map.of(), List.of()))));
+                                                Optional.of(project), Map.of(), List.of())),
+                                VolumeOptions.Change.NONE));
     }
 
     /** Its volumes go to others. The new gateway has the state-dir of the old one. */

@@ -1,5 +1,6 @@
 package io.mirach.server.security;
 
+import static io.mirach.server.TestRecords.grantOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.trust.Grant;
@@ -135,7 +136,7 @@ class RotationTest {
     void theLastCertificateOfAGatewayNamesEveryCaThatGnuTlsMayKnow() throws Exception {
         for (Authority oldest : List.of(first, OperatorsCa.root().issuing())) {
             List<Authority> all = Stream.iterate(oldest, old -> after(old, now)).limit(4).toList();
-            Grant gateway = new Grant(Role.GATEWAY, "hv", List.of(), List.of(), 0);
+            Grant gateway = grantOf(Role.GATEWAY, "hv", List.of(), List.of(), 0);
             List<X509Certificate> chain =
                     Pem.certificates(
                             Certificates.issue(

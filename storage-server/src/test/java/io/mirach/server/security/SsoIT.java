@@ -22,7 +22,6 @@ import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
 import io.mirach.cli.access.AccessCommandProvider;
-import io.mirach.model.VolumeLabels;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Role;
@@ -180,7 +179,7 @@ class SsoIT {
         AccessClient access = new AccessClient(alice);
         assertThat(access.session().expiresAtMs())
                 .isCloseTo(System.currentTimeMillis() + 3_600_000, within(120_000L));
-        alice.createVolume(new CreateVolumeRequest("db", 1 << 20, 0, false, VolumeLabels.NONE));
+        alice.createVolume(new CreateVolumeRequest("db", 1 << 20, 0));
         cluster.user(Role.VIEWER, "leaver");
         access.revoke("user", "leaver", false);
 

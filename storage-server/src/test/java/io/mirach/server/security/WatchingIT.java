@@ -1,5 +1,6 @@
 package io.mirach.server.security;
 
+import static io.mirach.server.TestRecords.labelledVolume;
 import static io.mirach.server.security.ClosedCluster.BLOCK;
 import static io.mirach.server.security.ClosedCluster.done;
 import static io.mirach.server.security.ClosedCluster.write;
@@ -9,7 +10,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateSnapshotRequest;
-import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.RollbackRequest;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.VolumeSettings;
@@ -29,6 +29,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Project;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.Json;
 import io.mirach.tls.Credentials;
@@ -89,9 +90,7 @@ class WatchingIT {
 
     private void create(String name, long mib, String project, Map<String, String> tags) {
         cluster.admin()
-                .createVolume(
-                        new CreateVolumeRequest(
-                                name, mib << 20, 0, false, new VolumeLabels(project, tags)));
+                .createVolume(labelledVolume(name, mib << 20, new VolumeLabels(project, tags)));
     }
 
     /** Two snapshots, a rollback to the first, and a clone of it in each project. */
@@ -117,7 +116,9 @@ class WatchingIT {
                     .changeVolume(
                             project + "-copy",
                             new VolumeSettings(
-                                    Optional.empty(), Optional.empty(), Optional.of(labels)));
+                                    Optional.empty(),
+                                    Optional.of(labels),
+                                    VolumeOptions.Change.NONE));
         }
         fill("red-copy", 2);
     }

@@ -13,6 +13,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -91,10 +92,10 @@ final class Driver {
                                                 volume,
                                                 Model.MIN_BYTES,
                                                 Volume.MIN_EXTENT_BYTES,
-                                                false,
                                                 VolumeLabels.NONE,
                                                 Optional.empty(),
-                                                Optional.empty()),
+                                                Optional.empty(),
+                                                VolumeOptions.Change.NONE),
                                         Optional.empty()));
         call(
                 "publish " + volume,

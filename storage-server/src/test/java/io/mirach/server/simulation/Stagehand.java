@@ -15,6 +15,7 @@ import io.mirach.model.SlotBits;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.IfMatch;
@@ -86,10 +87,10 @@ final class Stagehand {
                         cluster.newName("v"),
                         2 * Model.MIN_BYTES,
                         Volume.MIN_EXTENT_BYTES,
-                        false,
                         VolumeLabels.NONE,
                         Optional.empty(),
-                        Optional.of(Pool.DEFAULT));
+                        Optional.of(Pool.DEFAULT),
+                        VolumeOptions.Change.NONE);
         VolumeId id = made(request.name(), api -> api.volumes().create(request, Optional.empty()));
         volume(id).slots().stream()
                 .distinct()

@@ -6,6 +6,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.Project;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.SimulatedApi;
@@ -118,10 +119,10 @@ final class Tenant {
             VolumeSettings move =
                     new VolumeSettings(
                             Optional.empty(),
-                            Optional.empty(),
                             Optional.of(
                                     new VolumeLabels.Change(
-                                            Optional.of(other.project), Map.of(), List.of())));
+                                            Optional.of(other.project), Map.of(), List.of())),
+                            VolumeOptions.Change.NONE);
             cluster.order(
                     "move " + volume.name() + " to " + other.project,
                     api -> api.volumes().change(new NamedVolume(volume.name(), IfMatch.ANY), move));

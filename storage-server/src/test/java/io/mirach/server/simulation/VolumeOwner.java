@@ -1,5 +1,7 @@
 package io.mirach.server.simulation;
 
+import static io.mirach.server.TestRecords.scheduleWith;
+
 import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateSnapshotSetRequest;
@@ -20,6 +22,8 @@ import io.mirach.model.SnapshotName;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.admin.SimulatedApi;
 import io.mirach.server.admin.http.IdempotencyKey;
@@ -154,10 +158,10 @@ final class VolumeOwner {
                         cluster.newName("v"),
                         anySize(),
                         Volume.MIN_EXTENT_BYTES,
-                        false,
                         VolumeLabels.NONE,
                         Optional.empty(),
-                        Optional.of(pool));
+                        Optional.of(pool),
+                        VolumeOptions.Change.NONE);
         keyed("create " + request.name(), (api, key) -> api.volumes().create(request, key));
     }
 
@@ -323,7 +327,7 @@ final class VolumeOwner {
         ScheduleRequest request =
                 new ScheduleRequest(
                         Optional.of(
-                                        new SnapshotSchedule(
+                                        scheduleWith(
                                                 List.of(new SnapshotSchedule.Rule(15_000, 30_000))))
                                 .filter(any -> world.chance(0.3)));
         sender.order(
@@ -333,7 +337,6 @@ final class VolumeOwner {
     private void set(Volume volume) {
         VolumeSettings settings =
                 new VolumeSettings(
-                        Optional.of(world.chance(0.5)),
                         Optional.of(
                                 new IoLimitsChange(
                                         Optional.empty(),
@@ -345,7 +348,9 @@ final class VolumeOwner {
                                 new VolumeLabels.Change(
                                         Optional.empty(),
                                         Map.of("tag", cluster.newName("t")),
-                                        List.of())));
+                                        List.of())),
+                        VolumeOptions.Change.NONE.with(
+                                VolumeOption.STRICT_READS, world.chance(0.5)));
         sender.order("set " + volume.name(), api -> api.volumes().change(named(volume), settings));
     }
 

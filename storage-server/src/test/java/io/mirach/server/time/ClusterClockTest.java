@@ -1,5 +1,7 @@
 package io.mirach.server.time;
 
+import static io.mirach.server.TestRecords.scheduleWith;
+import static io.mirach.server.TestRecords.snapshotOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -122,7 +124,7 @@ class ClusterClockTest {
 
     private static List<Snapshot> lockedUntil(long ms) {
         return List.of(
-                new Snapshot(1, "s", new LayerId(1), 1 << 20, Snapshot.State.READY, 0)
+                snapshotOf(1, "s", new LayerId(1), 1 << 20, Snapshot.State.READY, 0)
                         .with(new Protection(false, ms)));
     }
 
@@ -293,13 +295,12 @@ class ClusterClockTest {
     @ParameterizedTest
     @ValueSource(longs = {YEAR, -YEAR})
     void snapshotsTakenBeforeTheClocksAgreeDoNotExpireWhenTheyDo(long aheadMs) {
-        SnapshotSchedule daily =
-                new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(DAY, 7 * DAY)));
+        SnapshotSchedule daily = scheduleWith(List.of(new SnapshotSchedule.Rule(DAY, 7 * DAY)));
         c.refusal = Optional.of(ErrorCode.UNREACHABLE);
         b.aheadMs = aheadMs;
         pass(0);
         Snapshot taken =
-                new Snapshot(
+                snapshotOf(
                         1,
                         "s",
                         new LayerId(1),

@@ -1,5 +1,7 @@
 package io.mirach.server.transport;
 
+import static io.mirach.server.TestRecords.nbdGateway;
+import static io.mirach.server.TestRecords.replicaSetOf;
 import static io.mirach.server.transport.ClientDataPathTest.assertFails;
 import static io.mirach.server.transport.ClientDataPathTest.attach;
 import static io.mirach.server.transport.ClientDataPathTest.bytesOf;
@@ -20,7 +22,6 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Gateway;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.ReplicaSet;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -98,7 +99,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
                     // As in another pool: the new group's leader is no member of the old group.
                     var groups = new HashMap<>(old.placementGroups());
                     var first = groups.get(FIRST_PG).replicaSet().replicas().subList(0, 1);
-                    groups.put(FIRST_PG, groups.get(FIRST_PG).with(new ReplicaSet(9, first)));
+                    groups.put(FIRST_PG, groups.get(FIRST_PG).with(replicaSetOf(9, first)));
                     return FakeCluster.with(old, volumes, old.access(), groups);
                 });
         assertThat(writes.get(0)).succeedsWithin(Duration.ofSeconds(30));
@@ -396,7 +397,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
 
     @Test
     void metaRequestsFindTheMetaLeader() throws Exception {
-        Gateway gateway = new Gateway("gateway-1", "host-1", List.of());
+        Gateway gateway = nbdGateway("gateway-1", "host-1", List.of());
         client.registerGateway(gateway).get(10, TimeUnit.SECONDS);
         cluster.metaLeader = 2;
         client.registerGateway(gateway).get(10, TimeUnit.SECONDS);
@@ -407,7 +408,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
     void metaGroupWithoutALeaderIsATimeoutThatSaysWhatItMet() {
         cluster.metaLeader = 99;
         CompletableFuture<Void> registering =
-                client.registerGateway(new Gateway("gateway-1", "host-1", List.of()));
+                client.registerGateway(nbdGateway("gateway-1", "host-1", List.of()));
         assertFails(registering, ErrorCode.TIMEOUT);
         registering.handle(
                 (ok, failure) -> {

@@ -1,5 +1,10 @@
 package io.mirach.server.transport;
 
+import static io.mirach.server.TestRecords.bareImage;
+import static io.mirach.server.TestRecords.bareVolume;
+import static io.mirach.server.TestRecords.nodeOf;
+import static io.mirach.server.TestRecords.replicaSetOf;
+
 import com.sun.net.httpserver.HttpServer;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeAddress;
@@ -12,6 +17,7 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.ScrubTimes;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
@@ -285,14 +291,23 @@ final class FakeCluster implements AutoCloseable {
                         "00",
                         Attachment.State.LIVE,
                         1,
-                        "");
+                        "",
+                        Optional.empty());
         blocks.admitOnly(granted.epoch());
         return granted;
     }
 
     private VolumeAccess accessOf(List<Attachment> attachments) {
         return new VolumeAccess(
-                VOLUME_ID, lastEpoch, true, attachments, List.of(), Optional.empty(), List.of());
+                VOLUME_ID,
+                lastEpoch,
+                true,
+                attachments,
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                Optional.empty());
     }
 
     private synchronized ByteBuf renew(ByteBuf body) {
@@ -321,7 +336,7 @@ final class FakeCluster implements AutoCloseable {
         if (tell) {
             Volume old = volume();
             Volume volume =
-                    new Volume(
+                    bareVolume(
                             old.id(),
                             old.name(),
                             old.sizeBytes(),
@@ -418,7 +433,7 @@ final class FakeCluster implements AutoCloseable {
             members.add(new Replica("node-" + i, dataDir(i)));
             nodes.put(
                     "node-" + i,
-                    new StorageNode(
+                    nodeOf(
                             "node-" + i,
                             List.of(new DataDir(dataDir(i), "127.0.0.1:1")),
                             addresses[i].toString(),
@@ -427,7 +442,7 @@ final class FakeCluster implements AutoCloseable {
                             "",
                             Map.of()));
         }
-        ReplicaSet replicas = new ReplicaSet(1, members);
+        ReplicaSet replicas = replicaSetOf(1, members);
         Map<PlacementGroupId, PlacementGroup> groups = new HashMap<>();
         List<PlacementGroupId> slots = new ArrayList<>(Collections.nCopies(64, null));
         for (int i = 0; i < 3; i++) {
@@ -440,13 +455,17 @@ final class FakeCluster implements AutoCloseable {
                             new UUID(0xa, i),
                             replicas,
                             dataDir(i),
-                            PlacementGroup.State.ACTIVE));
+                            PlacementGroup.State.ACTIVE,
+                            ScrubTimes.NEVER,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty()));
         }
         for (int slot = 0; slot < 64; slot++) {
             slots.set(slot, new PlacementGroupId(slot % 3 + 1));
         }
         Volume volume =
-                new Volume(
+                bareVolume(
                         VOLUME_ID,
                         VOLUME,
                         volumeBytes,
@@ -455,7 +474,7 @@ final class FakeCluster implements AutoCloseable {
                         new LayerId(1),
                         Volume.State.AVAILABLE,
                         1);
-        return new ClusterImage(
+        return bareImage(
                 1,
                 clusterId,
                 new UUID(0xb, 0),
@@ -472,7 +491,7 @@ final class FakeCluster implements AutoCloseable {
             Map<VolumeId, Volume> volumes,
             Map<VolumeId, VolumeAccess> access,
             Map<PlacementGroupId, PlacementGroup> groups) {
-        return new ClusterImage(
+        return bareImage(
                 before.version() + 1,
                 before.clusterId(),
                 before.metaGroupId(),

@@ -1,5 +1,6 @@
 package io.mirach.server.transport;
 
+import static io.mirach.server.TestRecords.replicaSetOf;
 import static io.mirach.server.transport.ClientDataPathTest.attach;
 import static io.mirach.server.transport.ClientDataPathTest.config;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,7 +9,6 @@ import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClients;
 import io.mirach.model.Attachment;
 import io.mirach.model.Replica;
-import io.mirach.model.ReplicaSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,7 @@ class MetaLeaderSearchTest {
     void aLeaderThatTheMapNamesNoMoreIsFound() throws Exception {
         try (FakeCluster cluster = new FakeCluster(1L << 30)) {
             List<Replica> staying = cluster.image().metaReplicas().replicas().subList(0, 2);
-            cluster.change(map -> map.at(map.version() + 1).withMeta(new ReplicaSet(2, staying)));
+            cluster.change(map -> map.at(map.version() + 1).withMeta(replicaSetOf(2, staying)));
             cluster.metaLeader = 2;
 
             try (MirachClient client =

@@ -1,5 +1,7 @@
 package io.mirach.server.transport;
 
+import static io.mirach.server.TestRecords.bareImage;
+import static io.mirach.server.TestRecords.replicaSetOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,7 +12,6 @@ import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.NodeDuty;
-import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.Opcode;
 import io.mirach.tls.Authenticator;
@@ -40,11 +41,11 @@ class MisdirectedConnectionTest {
                                 loops, TransportConfig.DEFAULT, "test", Optional::empty)) {
             UUID id = new UUID(1, 1);
             ClusterImage map =
-                    new ClusterImage(
+                    bareImage(
                             1,
                             id,
                             id,
-                            new ReplicaSet(1, List.of()),
+                            replicaSetOf(1, List.of()),
                             Map.of(
                                     "node-1",
                                     node("node-1", right),

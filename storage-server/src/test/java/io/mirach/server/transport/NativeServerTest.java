@@ -16,6 +16,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.tls.Authenticator;
+import io.mirach.tls.Credentials;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -249,7 +250,8 @@ class NativeServerTest {
                                 Duration.ofSeconds(1),
                                 Duration.ofSeconds(3),
                                 2,
-                                4 << 20),
+                                4 << 20,
+                                Credentials.NONE),
                         Optional.of(CLUSTER));
         String address = server.address().toString();
         List<CompletableFuture<ByteBuf>> replies = new ArrayList<>();
@@ -308,7 +310,8 @@ class NativeServerTest {
                                     Duration.ofMillis(100),
                                     Duration.ofMillis(200),
                                     10,
-                                    4 << 20),
+                                    4 << 20,
+                                    Credentials.NONE),
                             Optional.of(CLUSTER));
             assertFails(
                     impatient.request(
@@ -328,7 +331,8 @@ class NativeServerTest {
                                     Duration.ofMillis(100),
                                     Duration.ofMillis(200),
                                     10,
-                                    4 << 20),
+                                    4 << 20,
+                                    Credentials.NONE),
                             Optional.of(CLUSTER));
             CompletableFuture<ByteBuf> reply =
                     impatient.request(

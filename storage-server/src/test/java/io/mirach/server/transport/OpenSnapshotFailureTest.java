@@ -1,5 +1,6 @@
 package io.mirach.server.transport;
 
+import static io.mirach.server.TestRecords.snapshotOf;
 import static io.mirach.server.transport.ClientDataPathTest.assertFails;
 import static io.mirach.server.transport.ClientDataPathTest.bytesOf;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -34,7 +35,7 @@ class OpenSnapshotFailureTest extends ClientOnFakeCluster {
         written = bytesOf(volume.read(0, 4096));
         Volume before = cluster.volume();
         Snapshot taken =
-                new Snapshot(1, "one", before.head(), before.sizeBytes(), Snapshot.State.READY, 1);
+                snapshotOf(1, "one", before.head(), before.sizeBytes(), Snapshot.State.READY, 1);
         setVolumes(
                 Map.of(before.id(), before.with(new LayerId(2), List.of(taken), Optional.empty())));
         OpenSnapshot snapshot =

@@ -80,7 +80,9 @@ class S3StoreIT {
         try (ObjectStore store = open(server.makeBucket("locks-" + locks, locks) + "/site/one")) {
             BackupStore found = StoreIdentity.probe(store, "s", "there");
             assertThat(found)
-                    .isEqualTo(new BackupStore("s", "there", found.id(), true, locks))
+                    .isEqualTo(
+                            new BackupStore(
+                                    "s", "there", found.id(), true, locks, Optional.empty()))
                     .isEqualTo(StoreIdentity.probe(store, "s", "there"));
             assertThat(store.create("once", new byte[1], 1, 0)).isTrue();
             assertThat(store.create("once", new byte[2], 2, 0)).isFalse();

@@ -13,10 +13,13 @@ import io.mirach.admin.NodeView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.UpgradeView;
 import io.mirach.admin.VolumeView;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.IoLimits;
 import io.mirach.model.NodeDuty;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
 import java.io.IOException;
@@ -33,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -104,7 +108,8 @@ public final class FakeMirach {
                                 Optional.empty(),
                                 1,
                                 List.of(),
-                                List.of());
+                                List.of(),
+                                Optional.empty());
                     }
                     // Below the level of backups, so that no start waits for a key.
                     case "GET /v1/status" -> status().with(new UpgradeView(0, 0, false, List.of()));
@@ -143,7 +148,9 @@ public final class FakeMirach {
                 "",
                 Map.of(),
                 List.of(),
-                1);
+                1,
+                ClusterLevel.TOLD,
+                OptionalInt.empty());
     }
 
     private StatusView status() {
@@ -168,12 +175,17 @@ public final class FakeMirach {
                 Optional.of(CLUSTER),
                 Optional.empty(),
                 1,
-                new StatusView.Capacity(0, 0, 0),
+                new StatusView.Capacity(0, 0, 0, Optional.empty()),
                 nodes,
-                new StatusView.PgCounts(3, 3, 0, 0),
+                new StatusView.PgCounts(3, 3, 0, 0, Optional.empty()),
                 new StatusView.VolumeCounts(0, 0, 0),
                 List.of(),
-                List.of());
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     private List<VolumeView> volumes() throws IOException {
@@ -196,7 +208,7 @@ public final class FakeMirach {
                 OptionalLong.empty(),
                 Volume.State.AVAILABLE,
                 0,
-                false,
+                VolumeOptions.DEFAULT,
                 List.of(1),
                 List.of(),
                 List.of(),
@@ -204,6 +216,10 @@ public final class FakeMirach {
                 IoLimits.NONE,
                 Optional.empty(),
                 VolumeLabels.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Pool.DEFAULT,
                 Optional.empty(),
                 Optional.empty());
     }
@@ -218,7 +234,10 @@ public final class FakeMirach {
                                 GatewayView.State.UP,
                                 0,
                                 List.of(),
-                                List.of()))
+                                List.of(),
+                                Optional.empty(),
+                                List.of(),
+                                false))
                 : List.of();
     }
 }

@@ -11,8 +11,10 @@ import io.mirach.admin.ParentView;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliClock;
 import io.mirach.model.IoLimits;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.ops.csi.rpc.Patience;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
@@ -133,7 +135,7 @@ class UsedVolumesTest {
                         allocatedBytes,
                         Volume.State.AVAILABLE,
                         0,
-                        false,
+                        VolumeOptions.DEFAULT,
                         List.of(1),
                         List.of(),
                         List.of(),
@@ -142,6 +144,10 @@ class UsedVolumesTest {
                         Optional.empty(),
                         new VolumeLabels("kubernetes", tags),
                         Optional.empty(),
-                        parent.map(each -> new ParentView(each, Optional.empty(), false))));
+                        parent.map(each -> new ParentView(each, Optional.empty(), false)),
+                        List.of(),
+                        Pool.DEFAULT,
+                        Optional.empty(),
+                        Optional.empty()));
     }
 }

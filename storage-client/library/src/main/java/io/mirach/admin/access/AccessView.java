@@ -36,29 +36,4 @@ public record AccessView(
     public AccessView {
         projects = List.copyOf(projects);
     }
-
-    /** Not of a backup worker. */
-    public AccessView(
-            String id,
-            Kind kind,
-            Role role,
-            String name,
-            List<String> projects,
-            long expiresAtMs,
-            boolean outdated,
-            Optional<String> ordersOf) {
-        this(id, kind, role, name, projects, expiresAtMs, outdated, ordersOf, Optional.empty());
-    }
-
-    /** Not for one project's orders. */
-    public AccessView(
-            String id,
-            Kind kind,
-            Role role,
-            String name,
-            List<String> projects,
-            long expiresAtMs,
-            boolean outdated) {
-        this(id, kind, role, name, projects, expiresAtMs, outdated, Optional.empty());
-    }
 }

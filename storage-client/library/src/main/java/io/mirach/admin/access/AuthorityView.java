@@ -16,8 +16,4 @@ public record AuthorityView(
         // Older nodes send none.
         warnings = warnings == null ? List.of() : List.copyOf(warnings);
     }
-
-    public AuthorityView(String subject, String sha256, long expiresAtMs, String pem) {
-        this(subject, sha256, expiresAtMs, pem, List.of());
-    }
 }

@@ -58,18 +58,6 @@ public record GrantRequest(
         }
     }
 
-    /** Not for a backup worker. */
-    public GrantRequest(
-            Role role,
-            String name,
-            List<String> projects,
-            List<String> hosts,
-            OptionalLong lifeMs,
-            Optional<Boolean> replace,
-            Optional<String> ordersOf) {
-        this(role, name, projects, hosts, lifeMs, replace, ordersOf, Optional.empty());
-    }
-
     /** Not for one project's orders. */
     public GrantRequest(
             Role role,
@@ -78,7 +66,7 @@ public record GrantRequest(
             List<String> hosts,
             OptionalLong lifeMs,
             Optional<Boolean> replace) {
-        this(role, name, projects, hosts, lifeMs, replace, Optional.empty());
+        this(role, name, projects, hosts, lifeMs, replace, Optional.empty(), Optional.empty());
     }
 
     /** With all defaults. */

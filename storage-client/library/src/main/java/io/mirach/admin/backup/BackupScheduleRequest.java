@@ -34,7 +34,7 @@ public record BackupScheduleRequest(
         }
     }
 
-    /** For programs built against earlier releases. */
+    /** With the default grace period. */
     public BackupScheduleRequest(
             List<String> volumes, String store, List<BackupRule> rules, Boolean newChain) {
         this(volumes, store, rules, newChain, Optional.empty());

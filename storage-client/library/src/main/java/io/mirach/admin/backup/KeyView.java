@@ -27,26 +27,6 @@ public record KeyView(
         Optional<String> sampleVersion,
         Optional<String> newestVersion,
         Optional<Problem> problem) {
-    public KeyView(
-            String name,
-            String project,
-            Optional<String> volume,
-            State state,
-            Optional<WrappedKey> sample,
-            int chains,
-            int chainsBehind) {
-        this(
-                name,
-                project,
-                volume,
-                state,
-                sample,
-                chains,
-                chainsBehind,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty());
-    }
 
     /** Where a key is in its life. */
     public enum State {

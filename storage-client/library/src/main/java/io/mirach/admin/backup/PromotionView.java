@@ -15,9 +15,4 @@ public record PromotionView(
     public PromotionView {
         warnings = List.copyOf(Objects.requireNonNullElse(warnings, List.of()));
     }
-
-    /** Without warnings. */
-    public PromotionView(List<StandbyView.Member> volumes, boolean caughtUp) {
-        this(volumes, caughtUp, List.of());
-    }
 }

@@ -22,29 +22,6 @@ public record RestoreView(
         Optional<JobProgress> progress,
         Optional<Problem> problem,
         Optional<ChoiceView> choice) {
-    /** Without a choice. */
-    public RestoreView(
-            long id,
-            String volume,
-            String project,
-            String store,
-            BackupId backup,
-            long takenAtMs,
-            State state,
-            Optional<JobProgress> progress,
-            Optional<Problem> problem) {
-        this(
-                id,
-                volume,
-                project,
-                store,
-                backup,
-                takenAtMs,
-                state,
-                progress,
-                problem,
-                Optional.empty());
-    }
 
     public RestoreView with(ChoiceView chosen) {
         return new RestoreView(

@@ -26,18 +26,6 @@ public record StandbyView(
         choices = Objects.requireNonNullElse(choices, List.of());
     }
 
-    /** Without choices. */
-    public StandbyView(
-            long id,
-            String store,
-            State state,
-            List<Member> volumes,
-            boolean late,
-            Optional<JobProgress> progress,
-            Optional<Problem> problem) {
-        this(id, store, state, volumes, late, progress, problem, List.of());
-    }
-
     public StandbyView with(List<ChoiceView> chosen) {
         return new StandbyView(id, store, state, volumes, late, progress, problem, chosen);
     }

@@ -20,11 +20,6 @@ public record StoredChainView(
         Optional<Backup> newest,
         Optional<Problem> problem,
         Optional<ChainRecord> record) {
-    /** Without a record. */
-    public StoredChainView(
-            UUID id, int backups, Optional<Backup> newest, Optional<Problem> problem) {
-        this(id, backups, newest, problem, Optional.empty());
-    }
 
     /** The volume's last name, if it can be read. */
     public Optional<String> volumeName() {

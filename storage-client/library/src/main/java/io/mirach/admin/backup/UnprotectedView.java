@@ -14,9 +14,4 @@ public record UnprotectedView(
         String project,
         long sizeBytes,
         boolean scheduled,
-        Optional<Problem> problem) {
-    /** For programs built against earlier releases. */
-    public UnprotectedView(String volume, String project, long sizeBytes, boolean scheduled) {
-        this(volume, project, sizeBytes, scheduled, Optional.empty());
-    }
-}
+        Optional<Problem> problem) {}

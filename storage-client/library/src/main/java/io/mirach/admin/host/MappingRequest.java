@@ -24,7 +24,7 @@ import java.util.Optional;
  * @param migrate map exclusively, but beside the one host that has the volume. This host's first
  *     write fences that one. May be left out
  */
-@JsonTypeName("HostOrderRequest") // That released record cannot gain a component.
+@JsonTypeName("HostOrderRequest") // Generated clients know it by this name.
 public record MappingRequest(
         String host,
         @HasDefault List<String> gateways,

@@ -1,4 +1,4 @@
-/** What the admin API's part about host orders has beyond the released records. */
+/** The admin API's part about host mappings. */
 @NullMarked
 package io.mirach.admin.host;
 

@@ -41,37 +41,5 @@ public record FoundVolumes(
         public Row {
             hosts = hosts == null ? List.of() : List.copyOf(hosts);
         }
-
-        /** Without host orders. */
-        public Row(
-                long id,
-                String name,
-                String project,
-                Map<String, String> tags,
-                long sizeBytes,
-                Optional<Long> allocatedBytes,
-                Volume.State state,
-                StatusView.Health health,
-                int snapshots,
-                List<String> gateways,
-                List<String> orderedAt,
-                long createdAtMs,
-                Optional<LoadView> load) {
-            this(
-                    id,
-                    name,
-                    project,
-                    tags,
-                    sizeBytes,
-                    allocatedBytes,
-                    state,
-                    health,
-                    snapshots,
-                    gateways,
-                    orderedAt,
-                    createdAtMs,
-                    load,
-                    List.of());
-        }
     }
 }

@@ -74,25 +74,7 @@ public record OverviewView(
             OptionalLong growthBytesPerDay,
             OptionalLong fullInMs,
             long observedMs,
-            Optional<UsableSpace> usable) {
-        /** Without the usable space. */
-        public Space(
-                long totalBytes,
-                long usedBytes,
-                long availableBytes,
-                OptionalLong growthBytesPerDay,
-                OptionalLong fullInMs,
-                long observedMs) {
-            this(
-                    totalBytes,
-                    usedBytes,
-                    availableBytes,
-                    growthBytesPerDay,
-                    fullInMs,
-                    observedMs,
-                    Optional.empty());
-        }
-    }
+            Optional<UsableSpace> usable) {}
 
     /**
      * Work on a group's replicas.

@@ -13,8 +13,4 @@ public record LoopConfig(int threads, boolean busyPoll) {
             throw new IllegalArgumentException("limits.threads must be from 1 to 256: " + threads);
         }
     }
-
-    public LoopConfig(int threads) {
-        this(threads, DEFAULT_BUSY_POLL);
-    }
 }

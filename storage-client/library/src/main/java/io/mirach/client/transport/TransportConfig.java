@@ -41,22 +41,6 @@ public record TransportConfig(
         }
     }
 
-    /** In plain text. */
-    public TransportConfig(
-            Duration connectTimeout,
-            Duration pingAfter,
-            Duration deadAfter,
-            int maxRequestsInFlight,
-            long maxBytesInFlight) {
-        this(
-                connectTimeout,
-                pingAfter,
-                deadAfter,
-                maxRequestsInFlight,
-                maxBytesInFlight,
-                Credentials.NONE);
-    }
-
     public TransportConfig with(Credentials own) {
         return new TransportConfig(
                 connectTimeout, pingAfter, deadAfter, maxRequestsInFlight, maxBytesInFlight, own);

@@ -29,11 +29,6 @@ public record BackupStore(
         Objects.requireNonNull(id, "id");
     }
 
-    /** For programs built against earlier releases. */
-    public BackupStore(String name, String address, UUID id, boolean writable, boolean locks) {
-        this(name, address, id, writable, locks, Optional.empty());
-    }
-
     /** As the cluster records it. */
     public BackupStore withoutProblem() {
         return new BackupStore(name, address, id, writable, locks, Optional.empty());

@@ -46,34 +46,6 @@ public record SavedVolume(
                         .filter(named -> !named.equals(Pool.DEFAULT));
     }
 
-    /** In the default pool. */
-    public SavedVolume(
-            String name,
-            long sizeBytes,
-            VolumeLabels labels,
-            IoLimits limits,
-            boolean strictReads) {
-        this(name, sizeBytes, labels, limits, strictReads, Optional.empty());
-    }
-
-    /** With no other option than strict reads. */
-    public SavedVolume(
-            String name,
-            long sizeBytes,
-            VolumeLabels labels,
-            IoLimits limits,
-            boolean strictReads,
-            Optional<String> pool) {
-        this(
-                name,
-                sizeBytes,
-                labels,
-                limits,
-                VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, strictReads),
-                pool,
-                Optional.empty());
-    }
-
     public boolean strictReads() {
         return options.get(VolumeOption.STRICT_READS);
     }

@@ -23,10 +23,6 @@ public record AuditRecord(
      */
     public record Copy(long of, boolean projectRemoved) {}
 
-    public AuditRecord(long number, AuditEvent event, String previous, String hash) {
-        this(number, event, previous, hash, Optional.empty());
-    }
-
     /** The number of the event's first record: the order in which things happened. */
     public long firstNumber() {
         return copy.map(Copy::of).orElse(number);

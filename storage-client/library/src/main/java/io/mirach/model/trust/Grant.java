@@ -74,24 +74,6 @@ public record Grant(
                 "a backup worker is a gateway for all projects");
     }
 
-    /** Not of a backup worker. */
-    public Grant(
-            Role role,
-            String name,
-            List<String> projects,
-            List<String> hosts,
-            long expiresAtMs,
-            Optional<String> ordersOf,
-            Optional<Long> lifeMs) {
-        this(role, name, projects, hosts, expiresAtMs, ordersOf, lifeMs, Optional.empty());
-    }
-
-    /** One that is neither for a project's orders nor renewed. */
-    public Grant(
-            Role role, String name, List<String> projects, List<String> hosts, long expiresAtMs) {
-        this(role, name, projects, hosts, expiresAtMs, Optional.empty(), Optional.empty());
-    }
-
     /** Of a gateway that takes a project's orders, and gets nothing else. */
     public static Grant forOrdersOf(String project, String gateway) {
         return new Grant(

@@ -5,13 +5,19 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
+import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
+import io.mirach.model.GroupTable;
+import io.mirach.model.NodeDuty;
+import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.ScrubTimes;
 import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeTable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -72,26 +78,40 @@ class LeaderRouterTest {
 
     private static StorageNode node(String name, UUID dataDir) {
         List<DataDir> dirs = List.of(new DataDir(dataDir, name + ":1"));
-        return new StorageNode(name, dirs, name + ":2", name + ":3", "z", "", Map.of());
+        return new StorageNode(
+                name, dirs, name + ":2", name + ":3", "z", "", Map.of(), NodeDuty.FULL);
     }
 
     private static ClusterImage image() {
         ReplicaSet replicas =
                 new ReplicaSet(
-                        1, List.of(new Replica("former", FORMER), new Replica("leader", LEADER)));
+                        1,
+                        List.of(new Replica("former", FORMER), new Replica("leader", LEADER)),
+                        Optional.empty());
         PlacementGroup group =
                 new PlacementGroup(
-                        GROUP, new UUID(0, 7), replicas, FORMER, PlacementGroup.State.ACTIVE);
+                        GROUP,
+                        new UUID(0, 7),
+                        replicas,
+                        FORMER,
+                        PlacementGroup.State.ACTIVE,
+                        ScrubTimes.NEVER,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
         return new ClusterImage(
                 1,
                 new UUID(0, 8),
                 new UUID(0, 9),
                 replicas,
-                Map.of("former", node("former", FORMER), "leader", node("leader", LEADER)),
-                Map.of(GROUP, group),
+                NodeTable.of(
+                        Map.of("former", node("former", FORMER), "leader", node("leader", LEADER))),
+                GroupTable.of(Map.of(GROUP, group)),
+                VolumeTable.of(Map.of()),
+                AccessTable.of(Map.of()),
                 Map.of(),
                 Map.of(),
-                Map.of());
+                Optional.empty());
     }
 
     private void awaitAnswer(Opcode opcode, Supplier<CompletableFuture<ByteBuf>> ofFormer) {

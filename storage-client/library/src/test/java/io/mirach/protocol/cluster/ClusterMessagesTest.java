@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.mirach.model.AccessTable;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
@@ -11,16 +12,24 @@ import io.mirach.model.DataDir;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
+import io.mirach.model.GroupTable;
+import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
+import io.mirach.model.Lifecycle;
 import io.mirach.model.Migration;
+import io.mirach.model.NodeDuty;
+import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.ScrubTimes;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeOptions;
+import io.mirach.model.VolumeTable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Frame;
 import io.mirach.protocol.Json;
@@ -48,7 +57,8 @@ public class ClusterMessagesTest {
     private static final PlacementGroupId PG = new PlacementGroupId(1);
 
     public static ClusterImage image(int volumeCount) {
-        ReplicaSet replicas = new ReplicaSet(1, List.of(new Replica("node-1", DIR)));
+        ReplicaSet replicas =
+                new ReplicaSet(1, List.of(new Replica("node-1", DIR)), Optional.empty());
         Map<VolumeId, Volume> volumes = new HashMap<>();
         for (int i = 1; i <= volumeCount; i++) {
             VolumeId id = new VolumeId(i);
@@ -62,7 +72,14 @@ public class ClusterMessagesTest {
                             Collections.nCopies(64, PG),
                             new LayerId(i),
                             Volume.State.AVAILABLE,
-                            i));
+                            i,
+                            VolumeOptions.DEFAULT,
+                            List.of(),
+                            Optional.empty(),
+                            IoLimits.NONE,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Lifecycle.NEW));
         }
         VolumeId first = new VolumeId(1);
         return new ClusterImage(
@@ -70,42 +87,66 @@ public class ClusterMessagesTest {
                 new UUID(0, 8),
                 new UUID(0, 9),
                 replicas,
-                Map.of(
-                        "node-1",
-                        new StorageNode(
+                NodeTable.of(
+                        Map.of(
                                 "node-1",
-                                List.of(new DataDir(DIR, "h:1")),
-                                "h:2",
-                                "h:3",
-                                "z",
-                                "",
-                                Map.of("a", "b"))),
-                Map.of(
-                        PG,
-                        new PlacementGroup(
-                                PG, new UUID(0, 7), replicas, DIR, PlacementGroup.State.ACTIVE)),
-                volumes,
-                Map.of(
-                        first,
-                        new VolumeAccess(
+                                new StorageNode(
+                                        "node-1",
+                                        List.of(new DataDir(DIR, "h:1")),
+                                        "h:2",
+                                        "h:3",
+                                        "z",
+                                        "",
+                                        Map.of("a", "b"),
+                                        NodeDuty.FULL))),
+                GroupTable.of(
+                        Map.of(
+                                PG,
+                                new PlacementGroup(
+                                        PG,
+                                        new UUID(0, 7),
+                                        replicas,
+                                        DIR,
+                                        PlacementGroup.State.ACTIVE,
+                                        ScrubTimes.NEVER,
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty()))),
+                VolumeTable.of(volumes),
+                AccessTable.of(
+                        Map.of(
                                 first,
-                                12,
-                                false,
-                                List.of(
-                                        new Attachment(
-                                                first,
-                                                new Epoch(4),
-                                                Attachment.Mode.READ_WRITE,
-                                                "g",
-                                                "host",
-                                                "ff",
-                                                Attachment.State.LIVE,
-                                                5,
-                                                "")),
-                                List.of(new Export(first, "g", Attachment.Mode.READ_ONLY, 7)),
-                                Optional.of(new Migration(11, "g", "g2", 60_000)),
-                                List.of())),
-                Map.of("g", new Gateway("g", "host", List.of("nbd://h:10809"))));
+                                new VolumeAccess(
+                                        first,
+                                        12,
+                                        false,
+                                        List.of(
+                                                new Attachment(
+                                                        first,
+                                                        new Epoch(4),
+                                                        Attachment.Mode.READ_WRITE,
+                                                        "g",
+                                                        "host",
+                                                        "ff",
+                                                        Attachment.State.LIVE,
+                                                        5,
+                                                        "",
+                                                        Optional.empty())),
+                                        List.of(
+                                                new Export(
+                                                        first,
+                                                        "g",
+                                                        Attachment.Mode.READ_ONLY,
+                                                        7,
+                                                        Optional.empty(),
+                                                        Optional.empty())),
+                                        Optional.of(new Migration(11, "g", "g2", 60_000)),
+                                        List.of(),
+                                        List.of(),
+                                        Optional.empty()))),
+                Map.of("g", new Gateway("g", "host", List.of("nbd://h:10809"), List.of())),
+                Map.of(),
+                Optional.empty());
     }
 
     @Test
@@ -167,7 +208,7 @@ public class ClusterMessagesTest {
                                 Optional.empty(),
                                 Optional.empty()),
                         new RegisterGateway(
-                                new Gateway("g", "h", List.of()),
+                                new Gateway("g", "h", List.of(), List.of()),
                                 List.of(new EndedExport("v", "FENCED")),
                                 Optional.of("10.0.0.9:7490"),
                                 ClusterLevel.TOLD,

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.backup;
 
+import static io.mirach.server.TestRecords.backupStoreOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Snapshot;
@@ -8,7 +9,6 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupRule;
-import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.model.backup.WrappedKey;
@@ -109,7 +109,7 @@ class FailBackTest {
         log.log(new VolumeCommand.VolumeOpened(VOLUME)).orThrow();
         change(
                 new BackupChange.AddStore(
-                        new BackupStore("paris", "/paris", new UUID(5, 5), true, true)));
+                        backupStoreOf("paris", "/paris", new UUID(5, 5), true, true)));
         change(
                 new BackupChange.AddKey(
                         "default", Optional.empty(), new WrappedKey(KEY, "sample", "check")));

@@ -7,6 +7,7 @@ import io.mirach.model.IoLimits;
 import io.mirach.model.Layout;
 import io.mirach.model.Pool;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -18,7 +19,13 @@ class FollowerAdminTest {
     private static final Layout PLAIN = Layout.of(Pool.first("ssd", Optional.empty()));
     private static final SavedVolume DB =
             new SavedVolume(
-                    "db", 1 << 20, VolumeLabels.NONE, IoLimits.NONE, false, Optional.of("fast"));
+                    "db",
+                    1 << 20,
+                    VolumeLabels.NONE,
+                    IoLimits.NONE,
+                    VolumeOptions.DEFAULT,
+                    Optional.of("fast"),
+                    Optional.empty());
 
     @Test
     void aRestoreGoesToThePoolAskedForOrElseToThatOfTheBackup() {

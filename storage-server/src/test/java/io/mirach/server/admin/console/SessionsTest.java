@@ -1,5 +1,6 @@
 package io.mirach.server.admin.console;
 
+import static io.mirach.server.TestRecords.grantOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.trust.Grant;
@@ -52,7 +53,7 @@ class SessionsTest {
     }
 
     private static Grant grant(Role role) {
-        return new Grant(role, role.word(), List.of(), List.of(), role.isUser() ? EXPIRY_MS : 0);
+        return grantOf(role, role.word(), List.of(), List.of(), role.isUser() ? EXPIRY_MS : 0);
     }
 
     private Role roleOf(String cookie) {

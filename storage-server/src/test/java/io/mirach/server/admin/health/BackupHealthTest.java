@@ -96,6 +96,12 @@ class BackupHealthTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(FULL).filter(full -> has.contains(Fault.FAILING)),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty(),
                         Optional.empty()));
     }
 
@@ -110,7 +116,8 @@ class BackupHealthTest {
                         List.of(member),
                         true,
                         Optional.empty(),
-                        Optional.empty()));
+                        Optional.empty(),
+                        List.of()));
     }
 
     private void restore(RestoreView.State state) {
@@ -124,7 +131,8 @@ class BackupHealthTest {
                         0,
                         state,
                         Optional.empty(),
-                        Optional.of(FULL)));
+                        Optional.of(FULL),
+                        Optional.empty()));
     }
 
     @Test
@@ -137,7 +145,10 @@ class BackupHealthTest {
                         KeyView.State.UNCHECKED,
                         Optional.empty(),
                         0,
-                        0));
+                        0,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
         assertThat(codes()).isEmpty();
         keys.add(
                 new KeyView(
@@ -147,7 +158,10 @@ class BackupHealthTest {
                         KeyView.State.UNCHECKED,
                         Optional.empty(),
                         1,
-                        1));
+                        1,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
         assertThat(codes()).containsExactly("KEY_ROTATION_PENDING");
     }
 

@@ -57,7 +57,8 @@ class EventChangesTest extends HeardCluster {
                                 0,
                                 0,
                                 "",
-                                0));
+                                0,
+                                Optional.empty()));
         return minuteWith(1, 2, 3);
     }
 
@@ -73,7 +74,8 @@ class EventChangesTest extends HeardCluster {
                         backfill,
                         Optional.empty(),
                         false,
-                        new PgView.Damage(0, repairedBlocks, Optional.empty()));
+                        new PgView.Damage(0, repairedBlocks, Optional.empty()),
+                        Optional.empty());
         groups =
                 Stream.of(1, 2)
                         .map(
@@ -87,7 +89,10 @@ class EventChangesTest extends HeardCluster {
                                                 1,
                                                 List.of(member),
                                                 Optional.empty(),
-                                                PgView.Scrub.NONE))
+                                                PgView.Scrub.NONE,
+                                                Optional.empty(),
+                                                Optional.empty(),
+                                                Optional.empty()))
                         .toList();
         return minuteWith(1, 2, 3);
     }
@@ -143,9 +148,10 @@ class EventChangesTest extends HeardCluster {
 
     @Test
     void theCopiesToOneNodeAreOneRepair() {
-        assertThat(minuteWith(Optional.of(new PgView.Backfill(1, 1, 9, 1, 8)), 0))
+        assertThat(minuteWith(Optional.of(new PgView.Backfill(1, 1, 9, 1, 8, Optional.empty())), 0))
                 .containsExactly("replicas are being rebuilt on node node-2");
-        assertThat(minuteWith(Optional.of(new PgView.Backfill(1, 5, 9, 1, 4)), 0)).isEmpty();
+        assertThat(minuteWith(Optional.of(new PgView.Backfill(1, 5, 9, 1, 4, Optional.empty())), 0))
+                .isEmpty();
         assertThat(minuteWith(Optional.empty(), 0))
                 .containsExactly("rebuilding on node node-2 ended after 2 min");
     }

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.health;
 
+import static io.mirach.server.TestRecords.nodeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.NodeSummary;
@@ -131,7 +132,7 @@ class HealthReportTest extends HeardCluster {
         heard(3, 0, false);
         StorageNode now = MetaFixtures.node(3);
         seen.moved(
-                new StorageNode(
+                nodeOf(
                         now.name(),
                         List.of(new DataDir(MetaFixtures.dir(3), "10.0.0.9:1")),
                         now.nativeAddress(),
@@ -227,7 +228,7 @@ class HealthReportTest extends HeardCluster {
                 MetaTransition.apply(
                                 state,
                                 new NodeCommand.UpdateNode(
-                                        new StorageNode(
+                                        nodeOf(
                                                 plain.name(),
                                                 plain.dataDirs(),
                                                 plain.nativeAddress(),

@@ -106,7 +106,8 @@ class OverviewTest {
                         copy,
                         Optional.empty(),
                         true,
-                        PgView.Damage.NONE);
+                        PgView.Damage.NONE,
+                        Optional.empty());
         return new PgView(
                 id,
                 new UUID(0, id),
@@ -116,7 +117,10 @@ class OverviewTest {
                 1,
                 List.of(target),
                 Optional.of(new PgView.Move("from", "to", reason)),
-                PgView.Scrub.NONE);
+                PgView.Scrub.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     @Test
@@ -126,7 +130,7 @@ class OverviewTest {
                 moving(
                         2,
                         ReplicaMove.Reason.DRAIN,
-                        Optional.of(new PgView.Backfill(1, 50, 200, 10, 15)));
+                        Optional.of(new PgView.Backfill(1, 50, 200, 10, 15, Optional.empty())));
 
         assertThat(RunningWork.of(List.of(waits, runs)))
                 .extracting(Work::kind, Work::percent, Work::secondsLeft)

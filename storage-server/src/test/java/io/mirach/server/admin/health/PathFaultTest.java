@@ -53,7 +53,8 @@ class PathFaultTest {
                 "nqn.s",
                 new UUID(0, 0),
                 List.of(),
-                List.of(paths));
+                List.of(paths),
+                false);
     }
 
     private static List<Reason> reasons(HostOrderView... orders) {
@@ -138,6 +139,7 @@ class PathFaultTest {
                         new UUID(0, 0),
                         List.of(new HostOrder.Path("a", false)),
                         List.of(),
+                        Optional.empty(),
                         Optional.empty());
         var held =
                 new Attachment(

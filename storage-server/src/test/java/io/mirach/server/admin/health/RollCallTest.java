@@ -27,7 +27,8 @@ class RollCallTest {
                     Optional.of("a"),
                     7,
                     NAMES.subList(0, 3),
-                    NAMES.stream().map(RollCallTest::up).toList());
+                    NAMES.stream().map(RollCallTest::up).toList(),
+                    Optional.empty());
 
     private final List<String> pinged = new ArrayList<>();
     private Set<String> running = Set.of("d");

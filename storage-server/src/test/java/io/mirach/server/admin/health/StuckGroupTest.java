@@ -1,5 +1,6 @@
 package io.mirach.server.admin.health;
 
+import static io.mirach.server.TestRecords.nodeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -287,7 +288,7 @@ class StuckGroupTest {
             StorageNode known = MetaFixtures.node(i);
             DataDir fresh = new DataDir(new UUID(7, i), known.dataDirs().get(0).raftAddress());
             StorageNode back =
-                    new StorageNode(
+                    nodeOf(
                             known.name(),
                             List.of(fresh),
                             known.nativeAddress(),

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.leader;
 
+import static io.mirach.server.TestRecords.bareVolume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -52,7 +53,7 @@ class ProjectFilterTest {
     private static ClusterImage changed(ClusterImage image, Random random) {
         VolumeId id = new VolumeId(1 + random.nextInt(8));
         Volume volume =
-                new Volume(
+                bareVolume(
                                 id,
                                 "v" + id.value(),
                                 1 << 20,

@@ -1,12 +1,12 @@
 package io.mirach.server.admin.leader;
 
+import static io.mirach.server.TestRecords.backupStoreOf;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.Protection;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupRule;
-import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.BackupCommand;
@@ -51,7 +51,7 @@ class SnapshotLimitTest {
     }
 
     private long snapshotOfBackup() {
-        change(new BackupChange.AddStore(new BackupStore("paris", "/paris", SEED, true, true)));
+        change(new BackupChange.AddStore(backupStoreOf("paris", "/paris", SEED, true, true)));
         change(new BackupChange.AddKey("default", Optional.empty(), new WrappedKey(KEY, "s", "c")));
         change(new BackupChange.CheckKey(KEY, "c"));
         List<BackupRule> rules = List.of(new BackupRule(60_000, 180_000, false));

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.node;
 
+import static io.mirach.server.TestRecords.replicaSetOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.RecoveryView;
@@ -7,7 +8,6 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
-import io.mirach.model.ReplicaSet;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
@@ -180,7 +180,7 @@ class RecoveryAdminTest {
                 IntStream.of(1, 2, 4)
                         .mapToObj(node -> new Replica("node-" + node, MetaFixtures.dir(node)))
                         .toList();
-        group = group.with(new ReplicaSet(2, moved));
+        group = group.with(replicaSetOf(2, moved));
         voters = dirs(1, 2, 3);
         logEnds(1, 100, false, 1, 100);
         logEnds(3, 100, false, 1, 109);

@@ -12,6 +12,7 @@ import io.mirach.admin.pool.PoolSettings;
 import io.mirach.admin.pool.PoolView;
 import io.mirach.model.Layout;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.InProcessCluster;
@@ -65,10 +66,10 @@ class PoolIT {
                                     "db",
                                     1 << 20,
                                     0,
-                                    false,
                                     VolumeLabels.NONE,
                                     Optional.empty(),
-                                    Optional.of("fast")));
+                                    Optional.of("fast"),
+                                    VolumeOptions.Change.NONE));
             cluster.admin()
                     .cloneVolume(
                             "db", new CloneRequest("copy", Optional.empty(), Optional.empty()));

@@ -1,10 +1,11 @@
 package io.mirach.server.cluster.map;
 
+import static io.mirach.server.TestRecords.bareImage;
+import static io.mirach.server.TestRecords.nbdGateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Gateway;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -45,7 +46,7 @@ class ClusterMapTest {
                     MetaTransition.apply(
                                     state,
                                     new NodeCommand.AddGateway(
-                                            new Gateway("gw" + i, "host", List.of())))
+                                            nbdGateway("gw" + i, "host", List.of())))
                             .next();
             images.add(state.image().orElseThrow());
         }
@@ -53,7 +54,7 @@ class ClusterMapTest {
     }
 
     private static ClusterImage atVersionZero(ClusterImage image) {
-        return new ClusterImage(
+        return bareImage(
                 0,
                 image.clusterId(),
                 image.metaGroupId(),

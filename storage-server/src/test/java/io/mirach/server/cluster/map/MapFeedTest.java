@@ -1,5 +1,6 @@
 package io.mirach.server.cluster.map;
 
+import static io.mirach.server.TestRecords.snapshotOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.client.MapPoll;
@@ -212,7 +213,7 @@ class MapFeedTest {
     @Test
     void theOrderOfASnapshotsFieldsOnTheWireNeverChanges() throws IOException {
         Snapshot snapshot =
-                new Snapshot(1, "s", new LayerId(2), 3, Snapshot.State.READY, 4)
+                snapshotOf(1, "s", new LayerId(2), 3, Snapshot.State.READY, 4)
                         .on(Optional.of(new Base(5, new LayerId(6))))
                         .withConfirmedDigest("d")
                         .inSet(7);

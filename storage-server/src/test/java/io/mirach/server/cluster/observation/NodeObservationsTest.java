@@ -1,5 +1,6 @@
 package io.mirach.server.cluster.observation;
 
+import static io.mirach.server.TestRecords.nodeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -269,7 +270,7 @@ class NodeObservationsTest {
     @Test
     void nodeWithOtherDataDirsIsNotUp() {
         StorageNode other =
-                new StorageNode(
+                nodeOf(
                         "node-1",
                         List.of(new DataDir(new UUID(9, 9), "a:1")),
                         "a:2",

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata.trust;
 
+import static io.mirach.server.TestRecords.grantOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,7 +32,7 @@ class DisabledAccessTest {
                     .withOnlyNodesEnabled();
 
     private static Grant grant(Role role, String name, String... projects) {
-        return new Grant(role, name, List.of(projects), List.of(), 0);
+        return grantOf(role, name, List.of(projects), List.of(), 0);
     }
 
     @Test

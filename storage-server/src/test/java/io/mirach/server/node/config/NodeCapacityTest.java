@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.admin.NodeView;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Replica;
 import io.mirach.server.metadata.NodeCommand.NewGroup;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -48,7 +50,9 @@ class NodeCapacityTest {
                         "",
                         Map.of(),
                         List.of(),
-                        1);
+                        1,
+                        ClusterLevel.TOLD,
+                        OptionalInt.empty());
 
         NodeCapacity.requireFit(groups, List.of(silent, silent.withMaxReplicas(3)));
         assertThatThrownBy(

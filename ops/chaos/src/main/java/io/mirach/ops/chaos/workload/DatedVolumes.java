@@ -57,7 +57,7 @@ public final class DatedVolumes {
                         again -> {
                             if (!exists(name)) {
                                 admin.createVolume(
-                                        CreateVolumeRequest.of(
+                                        new CreateVolumeRequest(
                                                 name,
                                                 Volume.MIN_SIZE_BYTES,
                                                 Volume.DEFAULT_EXTENT_BYTES));

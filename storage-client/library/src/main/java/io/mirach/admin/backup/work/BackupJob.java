@@ -88,29 +88,7 @@ public sealed interface BackupJob {
             Optional<HeldBackup> base,
             List<Integer> rewrite,
             List<Region> uploaded,
-            Optional<WrappedKey> sample) {
-        public Source(
-                Backup backup,
-                VolumeId volume,
-                long snapshot,
-                Optional<WrappedChainKey> key,
-                int rotation,
-                Optional<HeldBackup> base,
-                List<Integer> rewrite,
-                List<Region> uploaded) {
-            this(
-                    backup,
-                    volume,
-                    snapshot,
-                    Optional.empty(),
-                    key,
-                    rotation,
-                    base,
-                    rewrite,
-                    uploaded,
-                    Optional.empty());
-        }
-    }
+            Optional<WrappedKey> sample) {}
 
     /** Writes a chain's record. */
     record Describe(BackupStore store, UUID chain, WrappedChainKey key, Description description)
@@ -188,28 +166,6 @@ public sealed interface BackupJob {
         public Upkeep {
             damaged = Objects.requireNonNullElse(damaged, List.of());
         }
-
-        public Upkeep(
-                BackupStore store,
-                UUID chain,
-                Optional<WrappedChainKey> key,
-                Chore chore,
-                long number,
-                List<Long> backups,
-                long settled,
-                long lockedUntilMs) {
-            this(
-                    store,
-                    chain,
-                    key,
-                    chore,
-                    number,
-                    backups,
-                    settled,
-                    lockedUntilMs,
-                    Optional.empty(),
-                    List.of());
-        }
     }
 
     /**
@@ -237,17 +193,7 @@ public sealed interface BackupJob {
             Optional<Long> number,
             Set<UUID> excluded,
             Optional<Candidate> own)
-            implements BackupJob {
-        /** Without a chain of its own. */
-        public Find(
-                BackupStore store,
-                String source,
-                Optional<Long> atMs,
-                Optional<Long> number,
-                Set<UUID> excluded) {
-            this(store, source, atMs, number, excluded, Optional.empty());
-        }
-    }
+            implements BackupJob {}
 
     /**
      * Answered with a {@link WrappedKey}.
