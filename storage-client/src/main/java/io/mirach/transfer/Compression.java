@@ -1,5 +1,6 @@
 package io.mirach.transfer;
 
+import io.mirach.model.ShellWord;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

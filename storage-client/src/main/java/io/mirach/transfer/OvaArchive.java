@@ -2,6 +2,7 @@ package io.mirach.transfer;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
 
+import io.mirach.model.ShellWord;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.client.VolumeIo;
 import io.mirach.client.transport.EventLoops;
+import io.mirach.model.ShellWord;
 import io.mirach.model.VolumeKey;
 import io.mirach.nbd.ExportCatalog;
 import io.mirach.nbd.ExportDescription;

@@ -4,6 +4,7 @@ import io.mirach.admin.AdminClient;
 import io.mirach.client.VolumeIo;
 import io.mirach.config.WrittenSize;
 import io.mirach.model.Attachment;
+import io.mirach.model.ShellWord;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
