@@ -22,14 +22,14 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Pem;
 import io.mirach.tls.PrivateFiles;
+import io.mirach.tls.TrustStore;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,7 +37,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -273,19 +272,13 @@ public final class BackupSettings {
 
     private static TrustManager trust(Path file) {
         try {
-            KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
-            authorities.load(null, null);
-            for (X509Certificate each : Pem.certificates(ConfigText.read(file))) {
-                authorities.setCertificateEntry("ca-" + authorities.size(), each);
-            }
-            if (authorities.size() == 0) {
+            List<X509Certificate> authorities = Pem.certificates(ConfigText.read(file));
+            if (authorities.isEmpty()) {
                 throw new MirachException(
                         ErrorCode.INVALID_CONFIG, file + " holds no certificate in PEM");
             }
-            TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-            factory.init(authorities);
-            return factory.getTrustManagers()[0];
-        } catch (IOException | GeneralSecurityException | IllegalArgumentException wrong) {
+            return TrustStore.of(authorities);
+        } catch (IllegalArgumentException wrong) {
             throw new MirachException(
                     ErrorCode.INVALID_CONFIG, file + ": " + wrong.getMessage(), wrong);
         }

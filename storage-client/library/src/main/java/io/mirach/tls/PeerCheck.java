@@ -2,10 +2,7 @@ package io.mirach.tls;
 
 import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
-import java.io.IOException;
 import java.net.Socket;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -18,7 +15,6 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
@@ -62,7 +58,7 @@ final class PeerCheck extends X509ExtendedTrustManager {
             List<X509Certificate> authorities, Optional<UUID> clusterId, Runnable replaced) {
         List<X509Certificate> issuing = issuing(authorities);
         List<PublicKey> keys = issuing.stream().map(X509Certificate::getPublicKey).toList();
-        X509TrustManager paths = pkix(issuing);
+        X509TrustManager paths = TrustStore.of(issuing);
         Pattern node =
                 Pattern.compile(
                         "mirach://" + clusterId.map(UUID::toString).orElse("[^/]+") + "/node/.+");
@@ -113,21 +109,6 @@ final class PeerCheck extends X509ExtendedTrustManager {
                 .filter(name -> name.get(0).equals(URI_NAME))
                 .map(name -> (String) name.get(1))
                 .toList();
-    }
-
-    private static X509TrustManager pkix(List<X509Certificate> authorities) {
-        try {
-            KeyStore store = KeyStore.getInstance("PKCS12");
-            store.load(null, null);
-            for (X509Certificate authority : authorities) {
-                store.setCertificateEntry("ca-" + store.size(), authority);
-            }
-            TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-            factory.init(store);
-            return (X509TrustManager) factory.getTrustManagers()[0];
-        } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("every Java has PKIX", e);
-        }
     }
 
     @Override

@@ -7,18 +7,17 @@ import io.mirach.model.Printable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.TrustStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
@@ -75,17 +74,7 @@ public final class TransitService {
         this.engine = URI.create(address).resolve("/v1/" + mount.replaceFirst("/?$", "/"));
         this.namespace = namespace;
         this.token = token;
-        this.tls = trust.map(TransitService::sockets);
-    }
-
-    private static SSLSocketFactory sockets(TrustManager trust) {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {trust}, null);
-            return context.getSocketFactory();
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has TLS", e);
-        }
+        this.tls = trust.map(own -> TrustStore.context(own).getSocketFactory());
     }
 
     Answer post(String path, Map<String, ?> body) {

@@ -1,14 +1,13 @@
 package io.mirach.backup.store;
 
+import io.mirach.tls.TrustStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -85,7 +84,7 @@ public final class S3Connection {
 
     /** The SDK's own setting can neither answer a proxy's challenge nor choose for each request. */
     private static SdkHttpClient through(HttpProxy proxy, Optional<TrustManager> trust) {
-        Optional<SSLSocketFactory> tls = trust.map(S3Connection::sockets);
+        Optional<SSLSocketFactory> tls = trust.map(own -> TrustStore.context(own).getSocketFactory());
         return UrlConnectionHttpClient.create(
                 request -> {
                     try {
@@ -100,16 +99,6 @@ public final class S3Connection {
                         throw new UncheckedIOException(failure);
                     }
                 });
-    }
-
-    private static SSLSocketFactory sockets(TrustManager trust) {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {trust}, null);
-            return context.getSocketFactory();
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has TLS", e);
-        }
     }
 
     private static AwsCredentials credentials(S3Login login) {

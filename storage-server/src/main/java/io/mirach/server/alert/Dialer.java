@@ -2,6 +2,7 @@ package io.mirach.server.alert;
 
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.tls.Pem;
+import io.mirach.tls.TrustStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
@@ -126,27 +126,19 @@ final class Dialer implements AutoCloseable {
         return secure;
     }
 
+    /** Trusts the target's CA in addition to the system's. */
     SSLSocketFactory tls() throws IOException {
         try {
-            TrustManagerFactory trust =
+            TrustManagerFactory system =
                     TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init((KeyStore) null);
+            system.init((KeyStore) null);
+            X509TrustManager trust = (X509TrustManager) system.getTrustManagers()[0];
             if (caPem.isPresent()) {
                 List<X509Certificate> all = new ArrayList<>(Pem.certificates(caPem.get()));
-                all.addAll(
-                        List.of(
-                                ((X509TrustManager) trust.getTrustManagers()[0])
-                                        .getAcceptedIssuers()));
-                KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-                store.load(null, null);
-                for (X509Certificate each : all) {
-                    store.setCertificateEntry("ca" + store.size(), each);
-                }
-                trust.init(store);
+                all.addAll(List.of(trust.getAcceptedIssuers()));
+                trust = TrustStore.of(all);
             }
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, trust.getTrustManagers(), null);
-            return context.getSocketFactory();
+            return TrustStore.context(trust).getSocketFactory();
         } catch (GeneralSecurityException e) {
             throw new Refusal("this node cannot load its trusted certificates: " + e);
         }

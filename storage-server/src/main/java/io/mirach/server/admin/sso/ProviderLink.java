@@ -11,6 +11,7 @@ import io.mirach.protocol.Shares;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.tls.Pem;
+import io.mirach.tls.TrustStore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -20,7 +21,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,21 +79,12 @@ public final class ProviderLink {
             if (authorities.isEmpty()) {
                 throw new IllegalArgumentException("there is no certificate in PEM");
             }
-            KeyStore store = KeyStore.getInstance("PKCS12");
-            store.load(null, null);
-            for (X509Certificate authority : authorities) {
-                store.setCertificateEntry("ca-" + store.size(), authority);
-            }
-            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-            trust.init(store);
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, trust.getTrustManagers(), null);
-            return context;
+            return TrustStore.context(TrustStore.of(authorities));
         } catch (IllegalArgumentException e) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, "the provider's CA: " + e.getMessage(), e);
-        } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("every Java has PKIX", e);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java has TLS", e);
         }
     }
 
