@@ -1,22 +1,22 @@
 package io.mirach.host;
 
+import io.mirach.os.Subprocess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** The files and programs of a Linux host. Everything blocks. */
 public class Machine {
-    private static final long CLAIM_SECONDS = 30;
+    private static final Duration CLAIM_LIMIT = Duration.ofSeconds(30);
 
     private final Path root;
 
@@ -41,14 +41,9 @@ public class Machine {
 
     /** Runs a program from PATH; fails with what it printed. */
     protected void run(String... command) throws IOException, InterruptedException {
-        Process process =
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectInput(new File("/dev/null"))
-                        .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (process.waitFor() != 0) {
-            throw new IOException(String.join(" ", command) + ": " + output.strip());
+        Subprocess.Outcome outcome = Subprocess.runToEnd(List.of(command));
+        if (outcome.exitCode() != 0) {
+            throw new IOException(String.join(" ", command) + ": " + outcome.output());
         }
     }
 
@@ -62,17 +57,13 @@ public class Machine {
             return false;
         }
         String claim =
-                "PATH=$PATH:/usr/sbin:/sbin; export LC_ALL=C;"
+                "PATH=$PATH:/usr/sbin:/sbin;"
                         + " blockdev --setbsz \"$(blockdev --getbsz \"$0\")\" \"$0\"";
         try {
-            Process process =
-                    new ProcessBuilder("sh", "-c", claim, device.toString())
-                            .redirectInput(new File("/dev/null"))
-                            .start();
             // Opening hangs while the kernel waits for the partition table of a disk without paths.
-            return process.waitFor(CLAIM_SECONDS, TimeUnit.SECONDS)
-                    && new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8)
-                            .contains("busy");
+            return Subprocess.runWithin(CLAIM_LIMIT, List.of("sh", "-c", claim, device.toString()))
+                    .filter(outcome -> outcome.complaint().contains("busy"))
+                    .isPresent();
         } catch (IOException e) {
             throw cannot("check whether " + device + " is in use", e);
         } catch (InterruptedException e) {

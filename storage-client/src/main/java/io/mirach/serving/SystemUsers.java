@@ -1,16 +1,16 @@
 package io.mirach.serving;
 
+import io.mirach.os.Subprocess;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Looks up this host's users, also those of a directory service. Java has no call for it. Blocks.
  */
 public final class SystemUsers {
-    private static final long LOOK_UP_SECONDS = 3;
+    private static final Duration LOOK_UP_LIMIT = Duration.ofSeconds(3);
 
     private SystemUsers() {}
 
@@ -27,21 +27,15 @@ public final class SystemUsers {
     }
 
     private static String id(String option, String user) throws IOException {
-        Process id =
-                new ProcessBuilder("id", option, "--", user)
-                        .redirectError(ProcessBuilder.Redirect.DISCARD)
-                        .start();
         try {
-            if (!id.waitFor(LOOK_UP_SECONDS, TimeUnit.SECONDS) || id.exitValue() != 0) {
-                throw new IOException("this host knows no such user");
-            }
-            return new String(id.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)
+            return Subprocess.runWithin(LOOK_UP_LIMIT, List.of("id", option, "--", user))
+                    .filter(id -> id.exitCode() == 0)
+                    .orElseThrow(() -> new IOException("this host knows no such user"))
+                    .output()
                     .strip();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the process ends");
-        } finally {
-            id.destroyForcibly();
         }
     }
 }

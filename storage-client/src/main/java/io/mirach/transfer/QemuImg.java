@@ -14,6 +14,7 @@ import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdExport;
 import io.mirach.nbd.NbdLimits;
 import io.mirach.nbd.NbdServer;
+import io.mirach.os.Subprocess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
@@ -85,7 +86,7 @@ final class QemuImg {
 
     private static void checkConsistent(ImagePart image, ImageFormat format, String node)
             throws IOException, InterruptedException {
-        Tool.Outcome check = Tool.run(List.of(PROGRAM, "check", "--output=json", node));
+        Subprocess.Outcome check = Tool.run(List.of(PROGRAM, "check", "--output=json", node));
         if (check.exitCode() != 0
                 && check.exitCode() != CHECK_FOUND_LEAKS
                 && check.exitCode() != CHECK_NOT_SUPPORTED) {
@@ -109,7 +110,7 @@ final class QemuImg {
     private static void checkDataIsThere(ImagePart image, String node)
             throws IOException, InterruptedException {
         AtomicLong endBytes = new AtomicLong();
-        Tool.Outcome map =
+        Subprocess.Outcome map =
                 Tool.run(
                         List.of(PROGRAM, "map", "--output=json", node),
                         line -> {
@@ -309,7 +310,7 @@ final class QemuImg {
 
     private static void run(List<String> command, Consumer<String> lines)
             throws IOException, InterruptedException {
-        Tool.Outcome outcome = Tool.run(command, lines);
+        Subprocess.Outcome outcome = Tool.run(command, lines);
         if (outcome.exitCode() != 0) {
             boolean full = outcome.complaint().contains("No space left on device");
             throw new MirachException(

@@ -1,5 +1,6 @@
 package io.mirach.transfer;
 
+import io.mirach.os.Subprocess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -43,8 +44,8 @@ final class Unpacking extends InputStream {
             throw Tool.missing(program, e);
         }
         this.unpacked = process.getInputStream();
-        this.complaint = Tool.textInBackground(process.getErrorStream());
-        this.fed = Tool.inBackground(() -> feed(packed));
+        this.complaint = Subprocess.inBackground(() -> Subprocess.text(process.getErrorStream()));
+        this.fed = Subprocess.inBackground(() -> feed(packed));
     }
 
     private Void feed(InputStream packed) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.nbd.ClientTool;
+import io.mirach.os.Subprocess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.BufferedInputStream;
@@ -40,7 +41,7 @@ class ImageSourceTest {
         Path pipe = folder.resolve("pipe");
         ClientTool.run("mkfifo", pipe.toString()).succeeded();
         CompletableFuture<Path> writer =
-                Tool.inBackground(() -> Files.write(pipe, bytes, StandardOpenOption.WRITE));
+                Subprocess.inBackground(() -> Files.write(pipe, bytes, StandardOpenOption.WRITE));
         try (ImageSource source = ImageSource.open(pipe)) {
             assertThat(source.beginning())
                     .isEqualTo(Arrays.copyOf(bytes, Math.min(length, 65_536)));
@@ -58,7 +59,7 @@ class ImageSourceTest {
         Path pipe = folder.resolve("pipe");
         ClientTool.run("mkfifo", pipe.toString()).succeeded();
         CompletableFuture<Path> writer =
-                Tool.inBackground(() -> Files.write(pipe, bytes, StandardOpenOption.WRITE));
+                Subprocess.inBackground(() -> Files.write(pipe, bytes, StandardOpenOption.WRITE));
         try (ImageSource source = ImageSource.open(pipe)) {
             byte[] read = new byte[bytes.length];
             assertThat(new BufferedInputStream(source.bytes()).readNBytes(read, 0, read.length))

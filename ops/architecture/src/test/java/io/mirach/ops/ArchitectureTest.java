@@ -41,7 +41,8 @@ class ArchitectureTest {
     @ArchTest static final ArchRule protocol = knowsOnly("protocol", "model");
     @ArchTest static final ArchRule tls = knowsOnly("tls", "protocol", "model");
     @ArchTest static final ArchRule client = knowsOnly("client", "tls", "protocol", "model");
-    @ArchTest static final ArchRule serving = knowsOnly("serving", "client");
+    @ArchTest static final ArchRule os = knowsOnly("os");
+    @ArchTest static final ArchRule serving = knowsOnly("serving", "client", "os");
 
     @ArchTest
     static final ArchRule nbd = knowsOnly("nbd", "serving", "client", "protocol", "model");
@@ -69,7 +70,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule transfer =
-            knowsOnly("transfer", "nbd", "client", "admin", "config", "tls", "protocol", "model");
+            knowsOnly("transfer", "nbd", "client", "admin", "config", "os", "tls", "protocol", "model");
 
     @ArchTest
     static final ArchRule workKnowsNoCommands =
@@ -100,7 +101,7 @@ class ArchitectureTest {
 
     @ArchTest static final ArchRule admin = knowsOnly("admin", "tls", "protocol", "model");
 
-    @ArchTest static final ArchRule host = knowsOnly("host", "tls", "protocol", "model");
+    @ArchTest static final ArchRule host = knowsOnly("host", "os", "tls", "protocol", "model");
 
     @ArchTest
     static final ArchRule cli =
@@ -329,6 +330,7 @@ class ArchitectureTest {
                     "host",
                     "cli",
                     "config",
+                    "os",
                     "tls",
                     "protocol",
                     "model");

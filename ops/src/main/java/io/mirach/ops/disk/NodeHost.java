@@ -1,9 +1,9 @@
 package io.mirach.ops.disk;
 
+import io.mirach.os.Subprocess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.DurableFiles;
-import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -56,19 +56,14 @@ public class NodeHost {
     /** Returns what the program printed, and fails with that unless the program succeeds. */
     public String run(String program, String... arguments)
             throws IOException, InterruptedException {
-        ProcessBuilder builder =
-                new ProcessBuilder(find(program).toString())
-                        .redirectErrorStream(true)
-                        .redirectInput(new File("/dev/null"));
-        builder.command().addAll(List.of(arguments));
-        builder.environment().put("LC_ALL", "C");
-        Process process = builder.start();
-        String output =
-                new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        if (process.waitFor() != 0) {
-            throw new IOException(program + " failed: " + output);
+        Subprocess.Outcome outcome =
+                Subprocess.runToEnd(
+                        Stream.concat(Stream.of(find(program).toString()), Stream.of(arguments))
+                                .toList());
+        if (outcome.exitCode() != 0) {
+            throw new IOException(program + " failed: " + outcome.output());
         }
-        return output;
+        return outcome.output();
     }
 
     /** Also looks in sbin, which PATH lacks under cron and after a plain su. */

@@ -1,11 +1,12 @@
 package io.mirach.ops.doctor;
 
-import java.io.File;
+import io.mirach.os.Subprocess;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -32,30 +33,14 @@ interface Programs {
     }
 
     static Optional<String> run(String... words) {
-        ProcessBuilder builder =
-                new ProcessBuilder(words)
-                        .redirectInput(new File("/dev/null"))
-                        .redirectError(ProcessBuilder.Redirect.DISCARD);
-        builder.environment().put("LC_ALL", "C");
-        Process process;
         try {
-            process = builder.start();
+            return Subprocess.runWithin(Duration.ofSeconds(Probes.TIMEOUT_SECONDS), List.of(words))
+                    .filter(outcome -> outcome.exitCode() == 0)
+                    .map(Subprocess.Outcome::output);
         } catch (IOException missing) {
             return Optional.empty();
-        }
-        try {
-            return Probes.bounded(() -> read(process), Optional.<String>empty()).join();
-        } finally {
-            process.destroyForcibly();
-        }
-    }
-
-    private static Optional<String> read(Process process) {
-        try {
-            String text =
-                    new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return process.onExit().join().exitValue() == 0 ? Optional.of(text) : Optional.empty();
-        } catch (IOException killed) {
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
             return Optional.empty();
         }
     }
