@@ -5,6 +5,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.mirach.admin.NodeSummary;
 import io.mirach.model.ShellWord;
+import io.mirach.os.AtomicFile;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -13,10 +14,8 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -213,15 +212,8 @@ final class DevFolder {
         }
     }
 
-    /** By renaming, so that a reader never sees half a file. */
     private void write(String name, String content) throws IOException {
-        Path fresh = folder.resolve(name + ".new");
-        Files.writeString(fresh, content);
-        try {
-            Files.move(fresh, folder.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-        } catch (AtomicMoveNotSupportedException e) {
-            Files.move(fresh, folder.resolve(name), StandardCopyOption.REPLACE_EXISTING);
-        }
+        AtomicFile.replace(folder.resolve(name), content.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Removes the cluster with all its volumes; what else lies in the folder stays. */

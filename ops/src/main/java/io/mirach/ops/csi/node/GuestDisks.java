@@ -2,11 +2,11 @@ package io.mirach.ops.csi.node;
 
 import static java.util.Objects.requireNonNull;
 
+import io.mirach.os.AtomicFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,9 +28,8 @@ final class GuestDisks {
         try (InputStream rules =
                 requireNonNull(GuestDisks.class.getResourceAsStream("/" + RULES))) {
             Files.createDirectories(MARKS);
-            Path next = Files.createDirectories(UDEV.resolve("rules.d")).resolve(RULES + ".new");
-            Files.write(next, rules.readAllBytes());
-            Files.move(next, next.resolveSibling(RULES), StandardCopyOption.ATOMIC_MOVE);
+            Path folder = Files.createDirectories(UDEV.resolve("rules.d"));
+            AtomicFile.replace(folder.resolve(RULES), rules.readAllBytes());
         } catch (IOException e) {
             LOG.warn("This node may activate LVM on raw volumes: {}", e.toString());
         }

@@ -3,6 +3,7 @@ package io.mirach.server.node.dir;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
+import io.mirach.os.AtomicFile;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.map.ClusterMap;
@@ -10,7 +11,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -159,9 +159,7 @@ public final class MapCache {
 
     private void write(Path file) {
         try {
-            Path fresh = file.resolveSibling(file.getFileName() + ".new");
-            Files.write(fresh, content);
-            Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+            AtomicFile.replace(file, content);
         } catch (IOException e) {
             LOG.warn("cannot keep the cluster map in {}: {}", file, e.toString());
         }

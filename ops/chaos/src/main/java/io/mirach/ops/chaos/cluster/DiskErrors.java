@@ -1,10 +1,11 @@
 package io.mirach.ops.chaos.cluster;
 
+import io.mirach.os.AtomicFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Map;
 import java.util.Optional;
 
@@ -101,9 +102,7 @@ public final class DiskErrors {
     }
 
     private static void give(Path file, String order) throws IOException {
-        // Never half an order.
-        Path fresh = Files.writeString(Path.of(file + ".new"), order + "\n");
-        Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+        AtomicFile.replace(file, (order + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     /** Takes the order back. */

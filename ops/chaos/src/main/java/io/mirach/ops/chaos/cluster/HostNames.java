@@ -1,12 +1,13 @@
 package io.mirach.ops.chaos.cluster;
 
+import io.mirach.os.AtomicFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Optional;
@@ -126,9 +127,7 @@ public final class HostNames {
      */
     void order(Path order, String how) {
         try {
-            // Never half an order.
-            Path fresh = Files.writeString(Path.of(order + ".new"), how + "\n");
-            Files.move(fresh, order, StandardCopyOption.ATOMIC_MOVE);
+            AtomicFile.replace(order, (how + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
