@@ -201,7 +201,6 @@ record StoreAccess(Service worker, String address, String defaultName) {
                         () ->
                                 HttpProxy.ofEnvironment(
                                                 variables, S3Address.parse(address).endpoint())
-                                        .filter(HttpProxy::isNeeded)
                                         .map(HttpProxy::secretUrl))
                 .or(() -> saved);
     }

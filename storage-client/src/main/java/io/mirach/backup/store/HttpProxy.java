@@ -8,7 +8,6 @@ import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.PasswordAuthentication;
 import java.net.Proxy;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -24,7 +23,6 @@ public final class HttpProxy {
     public static final String VARIABLE = "MIRACH_S3_PROXY";
 
     private final URI url;
-    private final Optional<URI> unlessReachable;
     private final Optional<PasswordAuthentication> login;
 
     // Java reuses a connection only with the same instance.
@@ -36,13 +34,8 @@ public final class HttpProxy {
                 }
             };
 
-    private volatile boolean direct;
-
-    private volatile boolean checked;
-
-    private HttpProxy(URI url, Optional<URI> unlessReachable) {
+    private HttpProxy(URI url) {
         this.url = url;
-        this.unlessReachable = unlessReachable;
         this.login =
                 Optional.ofNullable(url.getUserInfo())
                         .map(both -> both.split(":", 2))
@@ -68,13 +61,10 @@ public final class HttpProxy {
                                                                 + " must be http://[USER:PASSWORD@]HOST[:PORT] or none")
                                                 .withRemedy(
                                                         "percent-encode special characters in USER and PASSWORD"));
-        return Optional.of(new HttpProxy(url, Optional.empty()));
+        return Optional.of(new HttpProxy(url));
     }
 
-    /**
-     * By HTTPS_PROXY, HTTP_PROXY and NO_PROXY. These are often set for other programs, so they
-     * apply only while the store accepts no direct connection, and not if Java has its own proxy.
-     */
+    /** By HTTPS_PROXY, HTTP_PROXY and NO_PROXY. Empty if Java has its own proxy. */
     public static Optional<HttpProxy> ofEnvironment(Map<String, String> env, URI store) {
         if (System.getProperty(store.getScheme() + ".proxyHost") != null
                 || Stream.of(variable(env, "no_proxy").orElse("").split("[,\\s]+"))
@@ -83,7 +73,7 @@ public final class HttpProxy {
         }
         return variable(env, store.getScheme() + "_proxy")
                 .flatMap(HttpProxy::parse)
-                .map(url -> new HttpProxy(url, Optional.of(store)));
+                .map(HttpProxy::new);
     }
 
     private static Optional<String> variable(Map<String, String> env, String name) {
@@ -123,31 +113,7 @@ public final class HttpProxy {
         return url.getPort() < 0 ? usual : url.getPort();
     }
 
-    /** May block for a connection timeout. A store that was once reached directly stays so. */
-    public synchronized boolean isNeeded() {
-        if (unlessReachable.isPresent() && !direct && !checked) {
-            URI store = unlessReachable.get();
-            try (Socket socket = new Socket()) {
-                socket.connect(
-                        new InetSocketAddress(store.getHost(), portOf(store)),
-                        S3Connection.CONNECT_MS);
-                direct = true;
-            } catch (IOException unreachable) {
-                checked = true;
-            }
-        }
-        return !direct;
-    }
-
-    /** Has the next request try the direct way again, since the store may only have been down. */
-    void failed() {
-        checked = false;
-    }
-
     HttpURLConnection open(URI request) throws IOException {
-        if (!isNeeded()) {
-            return (HttpURLConnection) request.toURL().openConnection();
-        }
         HttpURLConnection http =
                 (HttpURLConnection)
                         request.toURL()
@@ -178,6 +144,6 @@ public final class HttpProxy {
 
     /** For messages: the way that requests take. */
     String route() {
-        return direct ? "" : " through the proxy " + url.getHost() + ":" + portOf(url);
+        return " through the proxy " + url.getHost() + ":" + portOf(url);
     }
 }

@@ -31,7 +31,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 public final class S3Connection {
     static final Duration LIMIT = Duration.ofMinutes(2);
 
-    static final int CONNECT_MS = 5_000;
+    private static final int CONNECT_MS = 5_000;
     private static final int IDLE_MS = 30_000;
 
     private S3Connection() {}
@@ -82,7 +82,7 @@ public final class S3Connection {
         return http.build();
     }
 
-    /** The SDK's own setting can neither answer a proxy's challenge nor choose for each request. */
+    /** The SDK's own setting cannot answer a proxy's challenge. */
     private static SdkHttpClient through(HttpProxy proxy, Optional<TrustManager> trust) {
         Optional<SSLSocketFactory> tls = trust.map(own -> TrustStore.context(own).getSocketFactory());
         return UrlConnectionHttpClient.create(

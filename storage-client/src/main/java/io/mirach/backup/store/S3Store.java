@@ -463,7 +463,6 @@ public final class S3Store implements ObjectStore {
         } catch (MirachException own) {
             throw own;
         } catch (IOException | RuntimeException failure) {
-            proxy.ifPresent(HttpProxy::failed);
             throw S3Errors.failed(
                     address, what + proxy.map(HttpProxy::route).orElse(""), permission, failure);
         }

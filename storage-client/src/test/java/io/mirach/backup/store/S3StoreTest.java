@@ -10,7 +10,6 @@ import io.mirach.protocol.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -160,7 +159,7 @@ class S3StoreTest {
     }
 
     @Test
-    void aStoresOwnProxyIsAlwaysUsedAndTheMachinesOnlyIfNeeded() throws IOException {
+    void aConfiguredProxyIsUsedUnlessTheStoreIsExcluded() {
         answers =
                 request ->
                         list(
@@ -175,17 +174,12 @@ class S3StoreTest {
                 .asBase64Decoded()
                 .asString()
                 .isEqualTo("me:SECRET@");
-        assertThat(folders(open, Map.of("HTTP_PROXY", proxy))).containsExactly("direct");
+        assertThat(folders(open, Map.of("HTTP_PROXY", proxy))).containsExactly("proxy");
+        assertThat(folders(open, Map.of("HTTP_PROXY", proxy, "no_proxy", "a, 127.0.0.1")))
+                .containsExactly("direct");
         assertThat(proxyLogin).isNull();
-        try (Socket deaf = new Socket()) {
-            deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-            int closed = deaf.getLocalPort();
-            assertThat(folders(closed, Map.of("HTTP_PROXY", proxy))).containsExactly("proxy");
-            fails(
-                    ErrorCode.STORE_FAILED,
-                    "refused",
-                    () -> folders(closed, Map.of("HTTP_PROXY", proxy, "no_proxy", "a, 127.0.0.1")));
-        }
+        assertThat(folders(open, Map.of("HTTP_PROXY", proxy, HttpProxy.VARIABLE, "none")))
+                .containsExactly("direct");
         answers = request -> new Answer(407, "no", 0);
         fails(
                 ErrorCode.STORE_FAILED,
