@@ -26,7 +26,7 @@ final class ArgumentCharacters {
                         parsed.commandSpec().commandLine(),
                         why,
                         new MirachException(ErrorCode.INVALID_ARGUMENT, why)
-                                .withRemedy("write it in UTF-8, and set LC_ALL=C.UTF-8"));
+                                .withRemedy("write it in UTF-8"));
             }
         }
         return new RunLast().execute(parsed);

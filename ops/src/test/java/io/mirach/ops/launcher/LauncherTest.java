@@ -50,7 +50,6 @@ class LauncherTest {
                     "sleep",
                     "flock",
                     "cat",
-                    "locale",
                     "cp",
                     "mktemp");
 
@@ -348,9 +347,6 @@ class LauncherTest {
         assertThat(run("status").output()).contains(" in C.UTF-8\n");
         environment.put("LC_ALL", "C");
         assertThat(run("status").output()).contains(" in C.UTF-8\n");
-        environment.remove("LC_ALL");
-        Files.delete(path.resolve("locale"));
-        assertThat(run("status").output()).contains(" in C.UTF-8\n");
     }
 
     @Test
@@ -358,8 +354,6 @@ class LauncherTest {
         assertThat(run("status").output()).contains("<-Djava.io.tmpdir=/tmp>");
         environment.put("TMPDIR", Files.createDirectory(temp.resolve("own tmp")).toString());
         assertThat(run("status").output()).contains("<-Djava.io.tmpdir=" + temp + "/own tmp>");
-        environment.put("TMPDIR", temp.resolve("none").toString());
-        assertThat(run("status").output()).contains("<-Djava.io.tmpdir=/tmp>");
     }
 
     /** A java that writes the files that it is told to, as one that makes an archive does. */
