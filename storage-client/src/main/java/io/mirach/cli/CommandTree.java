@@ -17,7 +17,7 @@ final class CommandTree {
     private CommandTree() {}
 
     /** The verbs that mean the same in every group, including this one. */
-    static List<String> synonyms(String verb) {
+    private static List<String> synonyms(String verb) {
         for (List<String> verbs : SYNONYMS) {
             if (verbs.contains(verb)) {
                 return verbs;

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** {@code mirach help [COMMAND...|exit-codes|units]}. */
 @Command(
@@ -68,8 +69,7 @@ final class HelpTopicCommand implements Callable<Integer>, MirachCli.SeesTheTree
                                         + word
                                         + "'")
                         .withRemedy(
-                                Suggestions.forCommand(spec.root().commandLine(), topic)
-                                        .orElse(Suggestions.forArguments(command)));
+                                MirachCli.usageRemedy(new UnmatchedArgumentException(command, List.of(word))));
             }
             command = next;
         }

@@ -160,14 +160,13 @@ public final class MirachCli {
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setAbbreviatedSubcommandsAllowed(false)
                 .setExecutionStrategy(MirachCli::execute)
-                .setParameterExceptionHandler((e, args) -> reportUsage(e, args, providers))
+                .setParameterExceptionHandler(MirachCli::reportUsage)
                 .setExecutionExceptionHandler(
                         (e, commandLine, parsed) -> report(e, commandLine, root.debug));
         return commands;
     }
 
-    private static int reportUsage(
-            ParameterException e, String[] args, List<CommandProvider> providers) {
+    private static int reportUsage(ParameterException e, String[] args) {
         CommandLine commandLine = e.getCommandLine();
         PrintWriter err = commandLine.getErr();
         if (e.getCause() instanceof MirachException cause) {
@@ -183,22 +182,19 @@ public final class MirachCli {
                 err,
                 ErrorCode.INVALID_ARGUMENT.name(),
                 Objects.requireNonNullElse(e.getMessage(), "wrong usage"));
-        printRemedy(err, usageRemedy(commandLine, args, providers));
+        printRemedy(err, usageRemedy(e));
         err.flush();
         return ExitCode.USAGE.number();
     }
 
-    private static String usageRemedy(
-            CommandLine command, String[] args, List<CommandProvider> providers) {
-        if (command.getSubcommands().isEmpty()) {
-            return Suggestions.forArguments(command);
-        }
-        // The right command may be in a part of the tree that was not built.
-        CommandLine whole =
-                commandLine(MirachCommand.contextOf(command.getCommandSpec()), providers);
-        List<String> words = Stream.of(args).filter(word -> !word.equals("--debug")).toList();
-        return Suggestions.forCommand(whole, words)
-                .orElseGet(() -> Suggestions.forArguments(command));
+    /** Picocli's suggestions may share only two letters with the word, so none is recommended. */
+    static String usageRemedy(ParameterException e) {
+        String help = "see '" + e.getCommandLine().getCommandSpec().qualifiedName() + " --help'";
+        List<String> similar =
+                e instanceof UnmatchedArgumentException unknown
+                        ? unknown.getSuggestions()
+                        : List.of();
+        return similar.isEmpty() ? help : help + "; similar names: " + String.join(", ", similar);
     }
 
     /** A command that does nothing without a subcommand. */
