@@ -69,7 +69,8 @@ final class HelpTopicCommand implements Callable<Integer>, MirachCli.SeesTheTree
                                         + word
                                         + "'")
                         .withRemedy(
-                                MirachCli.usageRemedy(new UnmatchedArgumentException(command, List.of(word))));
+                                MirachCli.usageRemedy(
+                                        new UnmatchedArgumentException(command, List.of(word))));
             }
             command = next;
         }

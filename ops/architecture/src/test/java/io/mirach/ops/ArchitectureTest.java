@@ -70,7 +70,16 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule transfer =
-            knowsOnly("transfer", "nbd", "client", "admin", "config", "os", "tls", "protocol", "model");
+            knowsOnly(
+                    "transfer",
+                    "nbd",
+                    "client",
+                    "admin",
+                    "config",
+                    "os",
+                    "tls",
+                    "protocol",
+                    "model");
 
     @ArchTest
     static final ArchRule workKnowsNoCommands =

@@ -84,7 +84,8 @@ public final class S3Connection {
 
     /** The SDK's own setting cannot answer a proxy's challenge. */
     private static SdkHttpClient through(HttpProxy proxy, Optional<TrustManager> trust) {
-        Optional<SSLSocketFactory> tls = trust.map(own -> TrustStore.context(own).getSocketFactory());
+        Optional<SSLSocketFactory> tls =
+                trust.map(own -> TrustStore.context(own).getSocketFactory());
         return UrlConnectionHttpClient.create(
                 request -> {
                     try {
