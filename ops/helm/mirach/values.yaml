@@ -65,7 +65,7 @@ storage:
   priorityClassName: system-node-critical
   nodeSelector: {}
   tolerations: []
-  # See docs/memory.md. From a request of 6Gi, 1/16 of it is read cache. The index takes up to 200 MiB more
+  # See docs/requirements.md. From a request of 6Gi, 1/16 of it is read cache. The index takes up to 200 MiB more
   # per TiB of disk. With a memory limit, both fit themselves into that instead.
   resources:
     requests: {cpu: 500m, memory: 2Gi}

@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
         name = "doctor",
         description = {
             "Check this machine's services, network, clock, disks and limits.",
-            "Run it as root on each node and gateway. Without --bundle, it exits with 6 if a check reports an error. See docs/doctor.md."
+            "Run it as root on each node and gateway. Without --bundle, it exits with 6 if a check reports an error. See docs/troubleshooting.md."
         },
         sortOptions = false,
         footer = {

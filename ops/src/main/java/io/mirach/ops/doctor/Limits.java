@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The memory and file descriptors that a service gets. Its needs are those of docs/memory.md. */
+/** The memory and file descriptors that a service gets. Its needs are those of docs/requirements.md. */
 record Limits(String service, Limit memory, Limit descriptors) {
     private static final long MIB = 1 << 20;
     private static final long ADVISED_DESCRIPTORS = 10_000;
@@ -27,7 +27,7 @@ record Limits(String service, Limit memory, Limit descriptors) {
                 new Limit(
                         system.getTotalMemorySize(),
                         "this machine or container",
-                        "add memory; see docs/memory.md");
+                        "add memory; see docs/requirements.md");
         String unit = service + ".service";
         Map<String, String> settings = settings(unit, systemd);
         Limit descriptors =

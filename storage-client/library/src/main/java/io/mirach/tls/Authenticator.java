@@ -154,7 +154,7 @@ public final class Authenticator {
                             ErrorCode.UNAUTHENTICATED,
                             "this node has a state-dir, and waits to join a closed cluster")
                     .withRemedy(
-                            "on it, as root: 'mirach setup' or 'mirach join'; see docs/setup.md");
+                            "on it, as root: 'mirach setup' or 'mirach join'; see docs/install.md");
         }
         return new MirachException(
                         ErrorCode.UNAUTHENTICATED,

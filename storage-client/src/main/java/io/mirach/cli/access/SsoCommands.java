@@ -178,7 +178,7 @@ final class SsoCommands {
                             .orElseThrow(
                                     () ->
                                             new IllegalArgumentException(
-                                                    "--map: '%s' is no role; see docs/permissions.md"
+                                                    "--map: '%s' is no role; see docs/security.md"
                                                             .formatted(parts.group(2))));
             return new SsoRule(parts.group(1), role, Optional.ofNullable(parts.group(3)));
         }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
         name = "explain",
         description = {
             "Break down a volume's read and write latency.",
-            "The command samples the nodes for a few seconds. See docs/metrics.md"
+            "The command samples the nodes for a few seconds. See docs/internals/metrics.md"
                     + " for the stages of a write."
         },
         sortOptions = false,

@@ -54,7 +54,7 @@ abstract class MonitoringCases {
         assertThat(alertsIn(RULES))
                 .isNotEmpty()
                 .isEqualTo(alertsIn(cases))
-                .isEqualTo(alertsIn(TestCluster.projectDir().resolve("docs/metrics.md")));
+                .isEqualTo(alertsIn(TestCluster.projectDir().resolve("docs/internals/metrics.md")));
     }
 
     private static Set<String> alertsIn(Path file) throws IOException {

@@ -169,7 +169,7 @@ final class HealthReport {
                 "SNAPSHOT_MEMORY",
                 "node %s uses %d %% of its memory for snapshots; from 100 %% on, new ones are refused"
                         .formatted(node, percent),
-                "delete snapshots, or give the node more memory: see docs/memory.md");
+                "delete snapshots, or give the node more memory: see docs/requirements.md");
     }
 
     private void judgeSchedule(Volume volume) {

@@ -51,7 +51,7 @@ public final class NodeCapacity {
                                         .formatted(node.name(), planned, most))
                         .withRemedy(
                                 "ask for fewer placement groups, or give that node more memory:"
-                                        + " see docs/memory.md");
+                                        + " see docs/requirements.md");
             }
         }
     }
