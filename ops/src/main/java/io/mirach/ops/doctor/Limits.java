@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The memory and file descriptors that a service gets. Its needs are those of docs/requirements.md. */
+/**
+ * The memory and file descriptors that a service gets. Its needs are those of docs/requirements.md.
+ */
 record Limits(String service, Limit memory, Limit descriptors) {
     private static final long MIB = 1 << 20;
     private static final long ADVISED_DESCRIPTORS = 10_000;

@@ -1,4 +1,6 @@
-/** {@code mirach doctor}: checks of a machine, and the support bundle. See docs/troubleshooting.md. */
+/**
+ * {@code mirach doctor}: checks of a machine, and the support bundle. See docs/troubleshooting.md.
+ */
 @NullMarked
 package io.mirach.ops.doctor;
 

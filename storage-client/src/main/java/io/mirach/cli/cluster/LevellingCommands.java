@@ -110,14 +110,14 @@ public final class LevellingCommands {
     }
 
     private static String line(LevellingView view) {
-        return "rebalancing: " + summary(view).orElse("nothing to move");
+        return "rebalancing: " + summary(view).orElse("no replica to move");
     }
 
     /** Empty if it is on, and has nothing to do. */
     static Optional<String> summary(LevellingView view) {
         boolean paused = view.state() != Layout.Levelling.ON;
         if (view.moving().isEmpty() && view.waiting() == 0) {
-            return paused ? Optional.of("paused; nothing to move") : Optional.empty();
+            return paused ? Optional.of("paused; no replica to move") : Optional.empty();
         }
         return Optional.of(
                 (paused ? "paused; " : "")

@@ -115,7 +115,9 @@ class DevIT {
                 .toArray(String[]::new);
     }
 
-    /** docs/internals/metrics.md names each of Mirach's own metrics that nodes serve, and no other. */
+    /**
+     * docs/internals/metrics.md names each of Mirach's own metrics that nodes serve, and no other.
+     */
     private static void everyMetricIsDocumented(DevCluster cluster) throws Exception {
         String endpoint = Files.readString(cluster.dir().resolve("endpoint")).strip();
         // A healthy cluster has no series of this one; ProgressHealthTest sees it served.
@@ -134,7 +136,8 @@ class DevIT {
                     .forEach(served::add);
         }
         Set<String> documented =
-                Files.readAllLines(TestCluster.projectDir().resolve("docs/internals/metrics.md")).stream()
+                Files.readAllLines(TestCluster.projectDir().resolve("docs/internals/metrics.md"))
+                        .stream()
                         .filter(line -> line.startsWith("| `mirach_"))
                         .filter(line -> !line.startsWith("| `mirach_gateway_"))
                         .map(line -> line.split("`")[1])

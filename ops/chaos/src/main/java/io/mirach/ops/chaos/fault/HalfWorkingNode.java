@@ -149,8 +149,9 @@ record HalfWorkingNode(String name, String description, String code, Trouble tro
     }
 
     /**
-     * One other node may still be on probation. With two, the limits in docs/internals/probation.md apply: the
-     * victim leads everything and counts as busy, and its successors stand last in elections.
+     * One other node may still be on probation. With two, the limits in docs/internals/probation.md
+     * apply: the victim leads everything and counts as busy, and its successors stand last in
+     * elections.
      */
     private static void awaitEndOfEarlierTerms(Cluster cluster) throws InterruptedException {
         cluster.await(
