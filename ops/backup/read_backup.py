@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Restores a Mirach backup from a directory to a raw image, without Mirach. See docs/backup-format.md."""
+"""Restores a Mirach backup from a directory to a raw image, without Mirach. See docs/internals/backup-format.md."""
 
 import argparse
 import base64

@@ -27,10 +27,10 @@ install_once() {
   reach_controller
 }
 
-# from_manual TEXT: prints the block of docs/kubernetes.md that has it.
+# from_manual TEXT: prints the block of docs/kubernetes-claims.md that has it.
 from_manual() {
   awk -v RS='```(yaml)?\n' -v text="$1" 'NR % 2 == 0 && index($0, text) { printf "%s", $0; n++ } END { exit n != 1 }' \
-    "$here/../../docs/kubernetes.md"
+    "$here/../../docs/kubernetes-claims.md"
 }
 
 # by_manual TEXT [SED-SCRIPT]: runs that block.

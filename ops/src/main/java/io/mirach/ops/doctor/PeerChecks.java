@@ -122,7 +122,7 @@ final class PeerChecks {
                                 .formatted(
                                         (Math.abs(aheadMs) + 999) / 1000,
                                         aheadMs > 0 ? "behind" : "ahead of"),
-                        "run NTP on both machines; certificates and tokens depend on the time. See docs/clocks.md");
+                        "run NTP on both machines; certificates and tokens depend on the time. See docs/snapshots.md#cluster-time");
     }
 
     private static Finding mtu(Peer peer, HealthProbe probe) {

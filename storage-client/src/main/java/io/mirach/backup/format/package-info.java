@@ -1,4 +1,4 @@
-/** The names and bytes of the objects in a backup store: see docs/backup-format.md. */
+/** The names and bytes of the objects in a backup store: see docs/internals/backup-format.md. */
 @NullMarked
 package io.mirach.backup.format;
 

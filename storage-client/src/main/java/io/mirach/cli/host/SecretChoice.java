@@ -73,6 +73,6 @@ record SecretChoice(Optional<HostSecrets> secrets, String whyNone) {
                         ErrorCode.INVALID_ARGUMENT, "the mapping would have no secret: " + whyNone)
                 .withRemedy(
                         "use a gateway on this host; or, if every user of this host may access the"
-                                + " volume, add --no-authentication; see docs/nvme-authentication.md");
+                                + " volume, add --no-authentication; see docs/nvme.md#authentication");
     }
 }

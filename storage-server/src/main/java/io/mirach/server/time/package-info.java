@@ -1,4 +1,4 @@
-/** The time that a majority of the meta group agrees on; see {@code docs/clocks.md}. */
+/** The time that a majority of the meta group agrees on; see {@code docs/internals/clocks.md}. */
 @NullMarked
 package io.mirach.server.time;
 

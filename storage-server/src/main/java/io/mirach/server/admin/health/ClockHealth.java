@@ -10,7 +10,7 @@ import java.util.Map;
 /** Names clocks that differ, and says when nothing expires because of them. Pure. */
 final class ClockHealth {
     private static final String REMEDY =
-            "run NTP on all nodes, and check it with 'timedatectl'; see docs/clocks.md";
+            "run NTP on all nodes, and check it with 'timedatectl'; see docs/snapshots.md#cluster-time";
 
     private ClockHealth() {}
 
