@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code mirach can-lose}. */
+/** {@code mirach ok-to-stop}. */
 @Command(
         name = "ok-to-stop",
         description = {

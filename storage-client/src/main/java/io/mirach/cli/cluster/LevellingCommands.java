@@ -21,7 +21,7 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code mirach levelling}. */
+/** {@code mirach rebalance}. */
 @Command(
         name = "rebalance",
         description = {

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code mirach node maintain}. */
+/** {@code mirach node maintenance}. */
 @Command(
         name = "maintenance",
         description = {
