@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code mirach key erasures} and {@code mirach key certificate}. */
+/** {@code mirach key shredded} and {@code mirach key certificate}. */
 final class ErasureCommands {
     private ErasureCommands() {}
 
