@@ -197,12 +197,12 @@ record StoreAccess(Service worker, String address, String defaultName) {
     /** The worker's service does not inherit this command's variables. */
     private Optional<String> proxy(Map<String, String> variables, Optional<String> saved) {
         return Optional.ofNullable(variables.get(HttpProxy.VARIABLE))
+                .or(() -> saved)
                 .or(
                         () ->
                                 HttpProxy.ofEnvironment(
                                                 variables, S3Address.parse(address).endpoint())
-                                        .map(HttpProxy::secretUrl))
-                .or(() -> saved);
+                                        .map(HttpProxy::secretUrl));
     }
 
     private S3Login login(Map<String, String> variables, Optional<String> saved) {

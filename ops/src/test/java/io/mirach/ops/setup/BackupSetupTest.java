@@ -278,6 +278,10 @@ class BackupSetupTest {
             assertThatThrownBy(() -> wrong.saveCredentials("s", entry))
                     .hasMessageContaining("AccessDenied");
             access(address, Map.of()).saveCredentials("s", entry);
+            access(address, Map.of("MIRACH_S3_PROXY", "none")).saveCredentials("s", entry);
+            access(address, Map.of("HTTP_PROXY", "127.0.0.1:" + s3.getAddress().getPort()))
+                    .saveCredentials("s", entry);
+            assertThat(Path.of(entry.get("proxy-file").asText())).hasContent("none");
 
             String saved =
                     PrivateFiles.readSecret(Path.of(entry.get("credentials-file").asText()))

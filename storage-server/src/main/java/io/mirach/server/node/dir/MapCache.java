@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -159,7 +160,7 @@ public final class MapCache {
 
     private void write(Path file) {
         try {
-            AtomicFile.replace(file, content);
+            AtomicFile.replace(file, Objects.requireNonNull(content));
         } catch (IOException e) {
             LOG.warn("cannot keep the cluster map in {}: {}", file, e.toString());
         }
