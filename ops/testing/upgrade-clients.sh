@@ -1,5 +1,5 @@
-# shellcheck shell=bash disable=SC2034,SC2154 # the variables are those of ops/upgrade
-# The clients of ops/upgrade: its load, the data that it adds at each stage, and the checks of that data.
+# shellcheck shell=bash disable=SC2034,SC2154 # the variables are those of ops/testing/upgrade
+# The clients of ops/testing/upgrade: its load, the data that it adds at each stage, and the checks of that data.
 HOST_NQN=nqn.2026-01.com.example:upgrade
 
 uri() {

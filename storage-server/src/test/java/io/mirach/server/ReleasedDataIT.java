@@ -44,7 +44,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Opens what a release has stored. {@code ops/stored-sample} makes a sample; it never changes. */
+/**
+ * Opens what a release has stored. {@code ops/testing/stored-sample} makes a sample; it never
+ * changes.
+ */
 class ReleasedDataIT {
     private static final String HOSTS = "nqn.2026-01.com.example:";
     private static final String NETWORK = "127.0.89.";

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The meta leader of a cluster at level 0. {@code ops/upgrade} tries the same with the real
+ * The meta leader of a cluster at level 0. {@code ops/testing/upgrade} tries the same with the real
  * release.
  */
 class UpgradeTest {
