@@ -166,7 +166,8 @@ public final class ClusterService {
     }
 
     private static boolean takesKey(MetaCommand command) {
-        return command.level() == ClusterLevel.TRUST
+        return (command instanceof AccessCommand.SetExport set
+                        && set.export().audience().isPresent())
                 || command instanceof TrustCommand
                 || command instanceof SealCommand
                 || command instanceof AuditCommand
