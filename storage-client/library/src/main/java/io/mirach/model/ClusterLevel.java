@@ -11,8 +11,13 @@ import java.util.OptionalInt;
  * @param required what a program needs to take part; higher than {@code inForce} during a raise
  */
 public record ClusterLevel(int inForce, int required) {
-    /** The highest level that this build can work at. It works at all lower ones, too. */
+    /** The highest level that this build can work at. */
     public static final int NEWEST = 7;
+
+    /**
+     * The lowest level at which a cluster serves. Below it, nodes only replay, report and raise.
+     */
+    public static final int OLDEST_SERVING = 6;
 
     /**
      * From this level on only the meta group has the whole map, and snapshots are records of their
