@@ -56,7 +56,7 @@
     <protobuf.version>4.33.5</protobuf.version>
     <jna.version>5.17.0</jna.version>
     <pcollections.version>4.0.2</pcollections.version>
-    <!-- The console's. ops/console/package.json has the same versions, for their types. -->
+    <!-- The console's. ops/testing/console/package.json has the same versions, for their types. -->
     <preact.version>10.28.0</preact.version>
     <uplot.version>1.6.30</uplot.version>
     <slf4j.version>2.0.17</slf4j.version>

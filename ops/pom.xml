@@ -160,11 +160,16 @@
                     <include>chaos/power-loss.c</include>
                     <include>chaos/slow-names.c</include>
                     <include>chaos/wall-clock.c</include>
+                  </includes>
+                </resource>
+                <resource>
+                  <directory>${project.basedir}/packaging</directory>
+                  <includes>
                     <include>systemd/**</include>
                   </includes>
                 </resource>
                 <resource>
-                  <directory>${project.basedir}/guest</directory>
+                  <directory>${project.basedir}/testing/guest</directory>
                   <targetPath>chaos/guest</targetPath>
                 </resource>
                 <resource>
@@ -240,10 +245,10 @@
                     <fileset dir="${sums}"/>
                   </sort>
                 </concat>
-                <fail message="The jars are not those of ops/jars.sha256. Compare it with ${project.build.directory}/jars.sha256; see CONTRIBUTING.md.">
+                <fail message="The jars are not those of ops/packaging/jars.sha256. Compare it with ${project.build.directory}/jars.sha256; see CONTRIBUTING.md.">
                   <condition>
                     <not>
-                      <filesmatch file1="${project.basedir}/jars.sha256" file2="${project.build.directory}/jars.sha256" textfile="true"/>
+                      <filesmatch file1="${project.basedir}/packaging/jars.sha256" file2="${project.build.directory}/jars.sha256" textfile="true"/>
                     </not>
                   </condition>
                 </fail>
@@ -265,12 +270,12 @@
                 <exec if:set="x86-64-linux" executable="cc" failifexecutionfails="false" failonerror="false">
                   <arg line="-O2 -Wall -Wextra -shared -fPIC -nostdlib -o"/>
                   <arg file="${mirach.home}/lib/rocksdb-crc32c.so"/>
-                  <arg file="${project.basedir}/native/rocksdb-crc32c.c"/>
+                  <arg file="${project.basedir}/packaging/native/rocksdb-crc32c.c"/>
                 </exec>
                 <exec os="Linux" executable="cc" failifexecutionfails="false" failonerror="false">
                   <arg line="-O2 -Wall -Wextra -shared -fPIC -nostdlib -fno-stack-protector -o"/>
                   <arg file="${mirach.home}/lib/io-flusher.so"/>
-                  <arg file="${project.basedir}/native/io-flusher.c"/>
+                  <arg file="${project.basedir}/packaging/native/io-flusher.c"/>
                 </exec>
               </target>
             </configuration>

@@ -113,7 +113,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- For ops/simulate. -->
+          <!-- For ops/testing/simulate. -->
           <execution>
             <id>write-class-path</id>
             <phase>generate-test-resources</phase>

@@ -19,7 +19,7 @@ _PATIENCE_S = 1800
 def _kernel():
     """Return the image and the version of the guests' kernel."""
     name = os.environ.get("KERNEL") or "newest"
-    file = Path(subprocess.check_output([OPS / "guest/kernel", name], text=True).strip())
+    file = Path(subprocess.check_output([OPS / "testing/guest/kernel", name], text=True).strip())
     return file, file.name.removeprefix("vmlinuz-")
 
 
@@ -37,7 +37,7 @@ def image(files):
     # Beside the root, so that hard links can stand for a copy.
     with tempfile.TemporaryDirectory(dir=_ROOT.parent) as name:
         folder, root = Path(name), Path(name, "root")
-        subprocess.check_call([OPS / "guest/make-initramfs.sh", _kernel()[1], folder / "initramfs", "nvme"])
+        subprocess.check_call([OPS / "testing/guest/make-initramfs.sh", _kernel()[1], folder / "initramfs", "nvme"])
         subprocess.check_call(["cp", "-al", _ROOT, root])
         for path, source in files.items():
             (root / path).parent.mkdir(parents=True, exist_ok=True)

@@ -4,7 +4,7 @@
 set -eu
 version=${1##*/vmlinuz-} modules=${1%boot/*} out=$2 java=$3 home=$4 state=$5
 PATH=$PATH:/usr/sbin:/sbin
-sh "$(dirname "$0")/../../../../guest/make-initramfs.sh" "$version" "$out" nvme
+sh "$(dirname "$0")/../../../../testing/guest/make-initramfs.sh" "$version" "$out" nvme
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 

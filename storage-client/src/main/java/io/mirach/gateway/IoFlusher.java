@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Whether the launcher has marked this process, by {@code ops/native/io-flusher.c}. */
+/** Whether the launcher has marked this process, by {@code ops/packaging/native/io-flusher.c}. */
 final class IoFlusher {
     private static final long PF_MEMALLOC_NOIO = 0x8_0000;
     // Counted from the field after the program's name.

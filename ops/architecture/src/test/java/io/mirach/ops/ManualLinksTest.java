@@ -32,7 +32,7 @@ class ManualLinksTest {
     @EnabledOnOs(OS.LINUX)
     void noLinkIsDeadInThePackagesOrInTheSources() throws Exception {
         Process copy =
-                new ProcessBuilder(CHECKOUT + "/ops/packages/manual", folder.toString())
+                new ProcessBuilder(CHECKOUT + "/ops/packaging/manual", folder.toString())
                         .redirectErrorStream(true)
                         .start();
         String output = new String(copy.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -27,7 +27,7 @@ class ManualTest {
                     "ops/chaos/src/main",
                     "ops/bin",
                     "ops/conf",
-                    "ops/systemd");
+                    "ops/packaging/systemd");
     private static final Pattern PAGE = Pattern.compile("\\b(?:docs|ops)/[A-Za-z0-9/_-]+\\.md\\b");
 
     @Test

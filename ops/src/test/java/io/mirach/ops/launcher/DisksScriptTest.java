@@ -101,7 +101,7 @@ class DisksScriptTest {
     @Test
     void guestsStopBeforeTheirDisksAndWhatServesThem() throws IOException {
         for (String unit : List.of("disks", "gateway", "node")) {
-            assertThat(Files.readAllLines(Path.of("systemd/mirach-" + unit + ".service")))
+            assertThat(Files.readAllLines(Path.of("packaging/systemd/mirach-" + unit + ".service")))
                     .filteredOn(line -> line.startsWith("Before="))
                     .flatMap(line -> List.of(line.split("[= ]")))
                     .contains("libvirt-guests.service", "pve-guests.service", "pve-ha-lrm.service");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Agents beside real nodes. Maps replace Kubernetes; ops/helm/check has the real one. */
+/** Agents beside real nodes. Maps replace Kubernetes; ops/testing/helm/check has the real one. */
 @Timeout(300)
 class AgentIT {
     @TempDir Path root;

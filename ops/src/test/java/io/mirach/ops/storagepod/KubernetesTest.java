@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Against canned answers. ops/helm/check has the real API server. */
+/** Against canned answers. ops/testing/helm/check has the real API server. */
 class KubernetesTest {
     @TempDir Path account;
 

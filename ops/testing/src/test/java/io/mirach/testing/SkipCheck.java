@@ -22,7 +22,7 @@ public final class SkipCheck implements LauncherSessionListener, TestExecutionLi
     /** {@code Class} if it is skipped as a whole, else {@code Class#method}. */
     private static final Set<String> ALLOWED =
             Set.of(
-                    // ops/csi-guest runs it.
+                    // ops/testing/csi-guest runs it.
                     "CsiGuestIT");
 
     private final Queue<String> unlisted = new ConcurrentLinkedQueue<>();

@@ -23,8 +23,8 @@ import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
 
 /**
- * The program behind {@code ops/simulate}. It needs a JVM of its own, with the options in {@code
- * simulation.options}.
+ * The program behind {@code ops/testing/simulate}. It needs a JVM of its own, with the options in
+ * {@code simulation.options}.
  */
 public final class Simulation {
     // So many seeds give each command at least once.
@@ -56,7 +56,7 @@ public final class Simulation {
                         : new long[0];
         if (seeds.length == 0) {
             System.err.println(
-                    "usage: ops/simulate [--backups|--moves|--survivors|--encrypted] [--trace] SEED|FIRST-LAST...");
+                    "usage: ops/testing/simulate [--backups|--moves|--survivors|--encrypted] [--trace] SEED|FIRST-LAST...");
             System.exit(2);
         }
         Tally tally = new Tally();
@@ -86,7 +86,7 @@ public final class Simulation {
                     backups && seeds[i] == 0 ? FailoverStories::run : scenario)) {
                 failures++;
                 System.out.println(
-                        "replay: ops/simulate "
+                        "replay: ops/testing/simulate "
                                 + (backups
                                         ? "--backups "
                                         : moves ? "--moves " : survivors ? "--survivors " : "")

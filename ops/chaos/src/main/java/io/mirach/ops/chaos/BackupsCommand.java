@@ -56,7 +56,7 @@ final class BackupsCommand implements Callable<Integer> {
         }
         Path folder = Files.createTempDirectory("mirach-chaos-backups");
         say(
-                "ops/backup/rounds %d --seed %d; a run that fails keeps %s"
+                "ops/testing/backup/rounds %d --seed %d; a run that fails keeps %s"
                         .formatted(rounds, seed, folder));
         try (BackupRounds run =
                 new BackupRounds(ChaosCommand.launcher(), folder, CliClock.system(), this::say)) {

@@ -133,7 +133,8 @@ class ChaosIT {
     /** Over many commits, each fault strikes that this workload and three nodes allow. */
     private static List<String> faultsOfThisCommit() {
         String commit =
-                Shell.run(TestCluster.projectDir().resolve("ops/commit").toString()).strip();
+                Shell.run(TestCluster.projectDir().resolve("ops/packaging/commit").toString())
+                        .strip();
         List<String> others =
                 Faults.all().stream()
                         .filter(fault -> fault.suitsDisks(1))

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The small guest of {@code ops/guest}, packed for an installed kernel. */
+/** The small guest of {@code ops/testing/guest}, packed for an installed kernel. */
 record GuestImage(String kernelVersion, Path initramfs) {
     private static final Duration LIMIT = Duration.ofMinutes(1);
 
@@ -14,7 +14,7 @@ record GuestImage(String kernelVersion, Path initramfs) {
     static GuestImage pack(Path folder) {
         String kernel = RealClient.requireGuestKernel();
         Path initramfs = folder.resolve("guest.cpio");
-        Path script = TestCluster.projectDir().resolve("ops/guest/make-initramfs.sh");
+        Path script = TestCluster.projectDir().resolve("ops/testing/guest/make-initramfs.sh");
         Command.of(script.toString(), kernel, initramfs.toString()).run(LIMIT);
         return new GuestImage(kernel, initramfs);
     }

@@ -44,11 +44,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The node plug-in on a real kernel. It takes minutes, so only {@code ops/csi-guest} runs it. */
+/**
+ * The node plug-in on a real kernel. It takes minutes, so only {@code ops/testing/csi-guest} runs
+ * it.
+ */
 @EnabledIfSystemProperty(
         named = "mirach.guest.kernel",
         matches = ".+",
-        disabledReason = "ops/csi-guest runs it")
+        disabledReason = "ops/testing/csi-guest runs it")
 class CsiGuestIT {
     private static final VolumeCapability XFS = mount("xfs", Mode.SINGLE_NODE_WRITER, "nosuid");
 

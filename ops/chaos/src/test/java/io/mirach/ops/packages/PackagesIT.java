@@ -223,7 +223,7 @@ class PackagesIT {
 
     @Test
     void theInstalledCommandNamesItsCommitIfTheSourcesHaveOne() throws Exception {
-        String commit = run("../commit").strip();
+        String commit = run("../packaging/commit").strip();
         assertThat(run(opt().resolve("bin/mirach").toString(), "--version"))
                 .startsWith("mirach " + debianVersion().split("[+~]", 2)[0])
                 .contains(commit.isEmpty() ? "\nJava" : " (commit " + commit + ")\nJava");
@@ -278,7 +278,7 @@ class PackagesIT {
     @Test
     void theyHoldTheManualWhoseLinksAreTested() throws Exception {
         Path manual = Files.createDirectory(temp.resolve("manual"));
-        run("../packages/manual", manual.toString());
+        run("../packaging/manual", manual.toString());
         assertThat(filesBelow(manual))
                 .isNotEmpty()
                 .allSatisfy(

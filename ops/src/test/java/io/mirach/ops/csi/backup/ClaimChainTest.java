@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** ops/helm/check restores a claim, and has Kubernetes bind it. */
+/** ops/testing/helm/check restores a claim, and has Kubernetes bind it. */
 class ClaimChainTest {
     private static final List<ClaimChain> CHAINS =
             List.of(

@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The small guest of {@code ops/guest} in QEMU, with an NVMe/TCP client and a shell that runs what
- * it is sent. Confined to one thread, except {@link #close}.
+ * The small guest of {@code ops/testing/guest} in QEMU, with an NVMe/TCP client and a shell that
+ * runs what it is sent. Confined to one thread, except {@link #close}.
  */
 public final class Guest implements AutoCloseable {
     /** Each is a network of its own, so that paths can be cut one by one. */
@@ -50,7 +50,7 @@ public final class Guest implements AutoCloseable {
     /**
      * Begins to boot.
      *
-     * @param kernel as {@code ops/guest/kernel} takes it
+     * @param kernel as {@code ops/testing/guest/kernel} takes it
      */
     Guest(Path folder, String name, String kernel) {
         this.transcript = folder.resolve(name + ".log");

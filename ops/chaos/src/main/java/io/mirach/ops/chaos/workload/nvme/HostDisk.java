@@ -51,7 +51,7 @@ public final class HostDisk {
 
     /**
      * @param cluster whose network has room for {@link Guest#CARDS} gateways beside the nodes
-     * @param kernel as {@code ops/guest/kernel} takes it
+     * @param kernel as {@code ops/testing/guest/kernel} takes it
      */
     public HostDisk(Cluster cluster, String kernel) {
         this.cluster = cluster;

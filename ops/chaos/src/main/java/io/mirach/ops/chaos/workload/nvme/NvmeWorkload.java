@@ -16,7 +16,7 @@ public final class NvmeWorkload implements Workload {
     private final LateWrites lateWrites;
 
     /**
-     * @param kernel as {@code ops/guest/kernel} takes it
+     * @param kernel as {@code ops/testing/guest/kernel} takes it
      */
     public NvmeWorkload(Cluster cluster, History history, String kernel) {
         this.history = history;
