@@ -1,0 +1,35 @@
+# shellcheck shell=bash
+# What the test rigs and the benchmarks share: messages and waiting. clusters.sh starts clusters.
+
+say() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
+
+# Ends a run in which a check has failed.
+fail() {
+    echo "error: $*" >&2
+    exit 1
+}
+
+# Ends a run that cannot begin.
+die() { # PROBLEM [REMEDY]
+    printf '%s\n' "error: $1" ${2:+"remedy: $2"} >&2
+    exit 2
+}
+
+# Prints the comment at the top of the script, and ends it.
+usage() {
+    sed -n '1d; /^# shellcheck/d; /^#/!q; s/^# \?//p' "$0" >&2
+    exit 2
+}
+
+# Repeats the command until it succeeds, for at most $patience seconds. Its last output stays in the file 'answer'.
+# A rig may set $between_tries to a command that checks what must hold meanwhile.
+await_that() { # FACT COMMAND...
+    local deadline=$((SECONDS + ${patience:-180}))
+    until "${@:2}" >answer 2>&1; do
+        ${between_tries:-}
+        ((SECONDS < deadline)) || fail "timed out waiting until $1: $(cat answer)"
+        sleep "${retry_seconds:-0.5}"
+    done
+}
+
+await() { await_that "'$*' succeeds" "$@"; } # COMMAND...
