@@ -5,32 +5,23 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.client.VolumeIo;
-import io.mirach.client.transport.EventLoops;
 import io.mirach.model.ShellWord;
-import io.mirach.model.VolumeKey;
-import io.mirach.nbd.ExportCatalog;
-import io.mirach.nbd.ExportDescription;
-import io.mirach.nbd.NbdAddress;
-import io.mirach.nbd.NbdExport;
-import io.mirach.nbd.NbdLimits;
-import io.mirach.nbd.NbdServer;
 import io.mirach.os.Subprocess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
@@ -44,7 +35,6 @@ import java.util.regex.Pattern;
  */
 final class QemuImg {
     private static final String PROGRAM = "qemu-img";
-    private static final Duration GRACE = Duration.ofSeconds(5);
     private static final Pattern PROGRESS = Pattern.compile("\\(([0-9.]+)/100%\\)");
     private static final Pattern STORED =
             Pattern.compile("\"length\": (\\d+),.*\"data\": true,.*\"offset\": (\\d+)");
@@ -53,6 +43,11 @@ final class QemuImg {
 
     private static final Set<ImageFormat> MAY_HAVE_BACKING =
             EnumSet.of(ImageFormat.QCOW2, ImageFormat.QED, ImageFormat.VMDK, ImageFormat.OVA);
+
+    /** Serves the volume by NBD until the result is closed. */
+    interface Server {
+        Closeable serveAt(Path socket);
+    }
 
     private QemuImg() {}
 
@@ -190,13 +185,13 @@ final class QemuImg {
             ImagePart image,
             ImageFormat format,
             VolumeIo volume,
-            EventLoops loops,
+            Server server,
             DoubleConsumer progress)
             throws IOException, InterruptedException {
         String node = node(image, format);
         serving(
                 volume,
-                loops,
+                server,
                 uri ->
                         List.of(
                                 PROGRAM,
@@ -242,7 +237,7 @@ final class QemuImg {
     }
 
     /** Writes a volume to a new file. */
-    static void write(VolumeIo volume, Path file, ImageFormat format, EventLoops loops)
+    static void write(VolumeIo volume, Path file, ImageFormat format, Server server)
             throws IOException, InterruptedException {
         if (format == ImageFormat.OVA) {
             throw new MirachException(
@@ -266,7 +261,7 @@ final class QemuImg {
         }
         serving(
                 volume,
-                loops,
+                server,
                 uri -> {
                     command.add(uri);
                     command.add(file.toAbsolutePath().toString());
@@ -288,17 +283,14 @@ final class QemuImg {
     }
 
     private static void serving(
-            VolumeIo volume, EventLoops loops, Command command, Consumer<String> lines)
+            VolumeIo volume, Server server, Command command, Consumer<String> lines)
             throws IOException, InterruptedException {
         // For the owner alone, as temporary folders are.
         Path folder = Files.createTempDirectory("mirach-transfer");
         Path socket = folder.resolve("nbd.sock");
-        NbdServer server = new NbdServer(new OneVolume(volume), NbdLimits.DEFAULT, loops);
-        try {
-            server.listen(new NbdAddress.Unix(socket));
+        try (Closeable served = server.serveAt(socket)) {
             run(command.at("nbd+unix:///" + volume.name() + "?socket=" + encoded(socket)), lines);
         } finally {
-            server.close(GRACE).join();
             Files.deleteIfExists(socket);
             Files.delete(folder);
         }
@@ -316,39 +308,6 @@ final class QemuImg {
             throw new MirachException(
                     full ? ErrorCode.NO_SPACE : ErrorCode.INVALID_ARGUMENT,
                     "qemu-img failed: " + outcome.complaint());
-        }
-    }
-
-    private record OneVolume(VolumeIo volume) implements ExportCatalog {
-        private ExportDescription description() {
-            return new ExportDescription(
-                    volume.name(),
-                    volume.sizeBytes(),
-                    volume.readOnly(),
-                    "Mirach volume",
-                    List.of(),
-                    VolumeKey.SECTOR_BYTES);
-        }
-
-        @Override
-        public CompletableFuture<ExportCatalog.Page> list(String after) {
-            return ExportCatalog.Page.only(List.of(description()).iterator());
-        }
-
-        @Override
-        public CompletableFuture<Optional<ExportDescription>> describe(String name) {
-            return CompletableFuture.completedFuture(
-                    Optional.of(description()).filter(one -> one.name().equals(name)));
-        }
-
-        @Override
-        public CompletableFuture<NbdExport> open(String name) {
-            return name.equals(volume.name())
-                    ? CompletableFuture.completedFuture(
-                            new NbdExport(description(), volume, left -> {}))
-                    : CompletableFuture.failedFuture(
-                            new MirachException(
-                                    ErrorCode.NO_SUCH_VOLUME, "no export is named '" + name + "'"));
         }
     }
 }

@@ -1,6 +1,8 @@
 package io.mirach.transfer;
 
+import java.io.Closeable;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -31,6 +33,9 @@ public interface Supervisor {
      */
     <T> T watch(Supplier<T> look, Predicate<T> done, Function<T, String> wording, Duration limit)
             throws InterruptedException;
+
+    /** Serves the volume to qemu-img, by NBD on a unix socket, until the result is closed. */
+    Closeable serve(VolumeConnection connection, Path socket);
 
     /** What the user must know if the process ended now; empty if there is nothing. */
     void leaves(String what);

@@ -156,7 +156,7 @@ public final class VolumeConnection implements AutoCloseable {
         return chosen;
     }
 
-    VolumeIo volume() {
+    public VolumeIo volume() {
         return volume;
     }
 
@@ -244,7 +244,7 @@ public final class VolumeConnection implements AutoCloseable {
         }
     }
 
-    EventLoops loops() {
+    public EventLoops loops() {
         return loops;
     }
 

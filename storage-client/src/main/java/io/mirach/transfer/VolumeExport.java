@@ -159,10 +159,14 @@ public final class VolumeExport {
         return "exported " + name + " to " + file + ", " + WrittenSize.format(sizeBytes) + remark;
     }
 
-    private static void writeByQemu(VolumeConnection connection, Path to, ImageFormat format)
+    private void writeByQemu(VolumeConnection connection, Path to, ImageFormat format)
             throws IOException, InterruptedException {
         try {
-            QemuImg.write(connection.volume(), to, format, connection.loops());
+            QemuImg.write(
+                    connection.volume(),
+                    to,
+                    format,
+                    socket -> supervisor.serve(connection, socket));
         } catch (MirachException e) {
             if (connection.volume().closed().isCompletedExceptionally()) {
                 // The snapshot was deleted, or the attachment taken: that says more.

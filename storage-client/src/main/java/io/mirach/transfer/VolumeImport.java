@@ -286,7 +286,7 @@ public final class VolumeImport {
                             image,
                             chosen,
                             connection.volume(),
-                            connection.loops(),
+                            socket -> supervisor.serve(connection, socket),
                             hundredths -> progress.accept((long) (diskBytes / 100.0 * hundredths)));
                     source.checkUnchanged();
                 });

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.client.transport.EventLoops;
 import io.mirach.nbd.ClientTool;
+import io.mirach.nbd.OneVolume;
 import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -68,7 +69,12 @@ class QemuImgTest {
             SparseVolume volume = new SparseVolume("disk", QemuImg.checkedSizeBytes(image, format));
             try (EventLoops loops = EventLoops.start("test", 1)) {
                 double[] done = new double[1];
-                QemuImg.read(image, format, volume, loops, hundredths -> done[0] = hundredths);
+                QemuImg.read(
+                        image,
+                        format,
+                        volume,
+                        socket -> OneVolume.serve(volume, socket, loops),
+                        hundredths -> done[0] = hundredths);
                 assertThat(done[0]).isEqualTo(100);
             }
             return VolumeBytes.of(volume);

@@ -2,9 +2,13 @@ package io.mirach.server;
 
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.nbd.OneVolume;
 import io.mirach.transfer.Supervisor;
+import io.mirach.transfer.VolumeConnection;
+import java.io.Closeable;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -31,6 +35,11 @@ record Onlooker(Runnable begun) implements Supervisor {
     public <T> T watch(
             Supplier<T> look, Predicate<T> done, Function<T, String> wording, Duration limit) {
         return await().atMost(limit).until(look::get, done);
+    }
+
+    @Override
+    public Closeable serve(VolumeConnection connection, Path socket) {
+        return OneVolume.serve(connection.volume(), socket, connection.loops());
     }
 
     @Override

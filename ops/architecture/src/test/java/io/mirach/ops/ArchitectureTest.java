@@ -70,16 +70,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule transfer =
-            knowsOnly(
-                    "transfer",
-                    "nbd",
-                    "client",
-                    "admin",
-                    "config",
-                    "os",
-                    "tls",
-                    "protocol",
-                    "model");
+            knowsOnly("transfer", "client", "admin", "config", "os", "tls", "protocol", "model");
 
     @ArchTest
     static final ArchRule workKnowsNoCommands =
@@ -116,6 +107,7 @@ class ArchitectureTest {
     static final ArchRule cli =
             knowsOnly(
                     "cli",
+                    "nbd",
                     "transfer",
                     "backup",
                     "admin",

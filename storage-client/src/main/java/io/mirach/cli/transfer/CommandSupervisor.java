@@ -5,8 +5,12 @@ import io.mirach.cli.MirachCommand;
 import io.mirach.cli.OrderlyEnd;
 import io.mirach.cli.Progress;
 import io.mirach.cli.TransferProgress;
+import io.mirach.nbd.OneVolume;
 import io.mirach.transfer.Supervisor;
+import io.mirach.transfer.VolumeConnection;
+import java.io.Closeable;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -52,6 +56,11 @@ final class CommandSupervisor implements Supervisor {
             Supplier<T> look, Predicate<T> done, Function<T, String> wording, Duration limit)
             throws InterruptedException {
         return progress.watch(look, done, wording, limit);
+    }
+
+    @Override
+    public Closeable serve(VolumeConnection connection, Path socket) {
+        return OneVolume.serve(connection.volume(), socket, connection.loops());
     }
 
     @Override
