@@ -22,11 +22,7 @@ import picocli.CommandLine.Spec;
         name = "gateway",
         description = "Manage gateways, which export volumes by NBD and NVMe/TCP.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {
-            GatewayCommand.Start.class,
-            GatewayJoinCommand.class,
-            GatewayKeyCommand.class
-        })
+        subcommands = {GatewayCommand.Start.class, GatewayKeyCommand.class})
 final class GatewayCommand {
     @Command(
             name = "start",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.mirach.admin.DeadEndpoint;
 import io.mirach.admin.FakeAdminServer;
+import io.mirach.gateway.GatewayCommands;
 import io.mirach.protocol.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +22,30 @@ class CliErrorsTest {
 
     private CliRun run(Map<String, String> environment, String... args) {
         return CliRun.of(CliRun.context(environment, home, new FakeClock()), CliRun.COMMANDS, args);
+    }
+
+    @Test
+    void aWrongGatewayConfigurationIsReportedWithoutAStackTrace() throws IOException {
+        Path state = home.resolve("state");
+        Path config =
+                Files.writeString(
+                        home.resolve("gateway.yaml"),
+                        "name: gw\nendpoints: ['127.0.0.1:1']\nauto-atach: true\nstate-dir: "
+                                + state);
+        CliRun run =
+                CliRun.of(
+                        CliRun.context(Map.of(), home, new FakeClock()),
+                        CliRun.commandsAnd(new GatewayCommands()),
+                        "gateway",
+                        "start",
+                        "--config",
+                        config.toString());
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err())
+                .contains("INVALID_CONFIG")
+                .contains("unknown key 'auto-atach'")
+                .doesNotContain("\tat ");
+        assertThat(state).doesNotExist();
     }
 
     @Test

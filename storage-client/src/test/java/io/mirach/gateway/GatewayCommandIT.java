@@ -2,35 +2,27 @@ package io.mirach.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.cli.CliContext;
-import io.mirach.cli.ExitCode;
-import io.mirach.cli.MirachCli;
 import io.mirach.nbd.ClientTool;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 class GatewayCommandIT {
     @TempDir Path folder;
 
-    private Path config(String more) throws IOException {
+    private Path config() throws IOException {
         return Files.writeString(
                 folder.resolve("gateway.yaml"),
                 "name: gw\nendpoints: ['127.0.0.1:1']\nlisten: ['unix://"
                         + folder.resolve("nbd.sock")
                         + "']\nstate-dir: "
                         + folder.resolve("state")
-                        + "\n"
-                        + more);
+                        + "\nauto-attach: true\n");
     }
 
     /** Serves until SIGTERM, then ends with 0 and leaves no socket. */
@@ -45,7 +37,7 @@ class GatewayCommandIT {
                                 System.getProperty("java.class.path"),
                                 FakeGatewayMain.class.getName(),
                                 "--config",
-                                config("auto-attach: true\n").toString())
+                                config().toString())
                         .redirectErrorStream(true)
                         .start();
         try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
@@ -71,22 +63,5 @@ class GatewayCommandIT {
         } finally {
             process.destroyForcibly().waitFor();
         }
-    }
-
-    @Test
-    void aWrongConfigurationIsReportedWithoutAStackTrace() throws IOException {
-        StringWriter err = new StringWriter();
-        CommandLine cli =
-                MirachCli.commandLine(CliContext.ofProcess(), List.of(new GatewayCommands()));
-        cli.setErr(new PrintWriter(err, true));
-        int exit =
-                cli.execute(
-                        "gateway", "start", "--config", config("auto-atach: true\n").toString());
-        assertThat(exit).isEqualTo(ExitCode.USAGE.number());
-        assertThat(err.toString())
-                .contains("INVALID_CONFIG")
-                .contains("unknown key 'auto-atach'")
-                .doesNotContain("\tat ");
-        assertThat(folder.resolve("state")).doesNotExist();
     }
 }

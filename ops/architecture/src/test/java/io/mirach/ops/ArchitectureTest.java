@@ -22,7 +22,6 @@ import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.key.TransitKeys;
 import io.mirach.cli.CommandProvider;
 import io.mirach.cli.ExitCode;
-import io.mirach.cli.Secrets;
 import java.util.stream.Stream;
 
 /** Which package may know which: the arrows of ARCHITECTURE.md. */
@@ -30,7 +29,7 @@ import java.util.stream.Stream;
 class ArchitectureTest {
     /** What a package that contributes commands to the CLI may know of it. */
     private static final DescribedPredicate<JavaClass> COMMAND_CONTRACT =
-            type(CommandProvider.class).or(type(ExitCode.class)).or(type(Secrets.class));
+            type(CommandProvider.class).or(type(ExitCode.class));
 
     private static final String STORE = "io.mirach.server.store";
     private static final String CHAOS = "io.mirach.ops.chaos";
@@ -107,6 +106,7 @@ class ArchitectureTest {
     static final ArchRule cli =
             knowsOnly(
                     "cli",
+                    "gateway",
                     "nbd",
                     "transfer",
                     "backup",

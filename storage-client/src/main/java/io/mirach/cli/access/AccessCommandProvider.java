@@ -23,7 +23,11 @@ public final class AccessCommandProvider implements CommandProvider {
 
     @Command(
             name = "gateway",
-            subcommands = {MachineCommands.AddGateway.class, ClientCertCommand.class})
+            subcommands = {
+                MachineCommands.AddGateway.class,
+                GatewayJoinCommand.class,
+                ClientCertCommand.class
+            })
     private static final class GatewayGroup {}
 
     @Override

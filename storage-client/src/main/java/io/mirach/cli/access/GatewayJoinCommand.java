@@ -1,12 +1,16 @@
-package io.mirach.gateway;
+package io.mirach.cli.access;
 
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.Secrets;
+import io.mirach.gateway.GatewayConfig;
+import io.mirach.gateway.GatewayConfigFile;
+import io.mirach.gateway.GatewayJoin;
 import io.mirach.model.trust.Role;
 import io.mirach.tls.JoinCode;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -14,6 +18,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code mirach gateway join}. */
+@NullMarked
 @Command(
         name = "join",
         description = {
@@ -22,6 +27,7 @@ import picocli.CommandLine.Spec;
                     + " The command is safe to retry."
         },
         footer = {"", "Example:", "  mirach gateway join"})
+@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class GatewayJoinCommand implements Callable<Integer> {
     @Spec CommandSpec spec;
 
