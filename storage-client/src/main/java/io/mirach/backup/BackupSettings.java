@@ -4,9 +4,9 @@ import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.key.KeyHolder;
 import io.mirach.backup.key.KeyVersion;
 import io.mirach.backup.key.KeyWrapper;
-import io.mirach.backup.key.TokenFile;
 import io.mirach.backup.key.TransitKeys;
 import io.mirach.backup.key.TransitService;
+import io.mirach.backup.key.TransitSettings;
 import io.mirach.backup.store.Deadline;
 import io.mirach.backup.store.DirectoryStore;
 import io.mirach.backup.store.HttpProxy;
@@ -15,23 +15,18 @@ import io.mirach.backup.store.PatientStore;
 import io.mirach.backup.store.S3Address;
 import io.mirach.backup.store.S3Login;
 import io.mirach.backup.store.S3Store;
+import io.mirach.config.CaFile;
 import io.mirach.config.ConfigFile;
-import io.mirach.config.ConfigText;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.tls.Pem;
 import io.mirach.tls.PrivateFiles;
-import io.mirach.tls.TrustStore;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -51,32 +46,8 @@ public final class BackupSettings {
     /** The section {@code backups} of a gateway's configuration. */
     public record Content(
             @Nullable String keys,
-            @Nullable Transit transit,
+            @Nullable TransitSettings transit,
             @Nullable Map<String, Store> stores) {}
-
-    /** A key service. */
-    public record Transit(
-            @Nullable String address,
-            @Nullable String mount,
-            @Nullable String tokenFile,
-            @Nullable String ca,
-            @Nullable String namespace) {
-        /**
-         * Fails as {@link BackupSettings#of} does.
-         *
-         * @param section of the configuration file, for messages
-         */
-        public KeyHolder keys(String section) {
-            Path token = requiredPath(section + ".token-file", tokenFile());
-            return new TransitKeys(
-                    new TransitService(
-                            ConfigFile.required(section + ".address", address()),
-                            Objects.requireNonNullElse(mount(), TransitKeys.KIND),
-                            Optional.ofNullable(namespace()),
-                            new TokenFile(token)::read,
-                            path(section + ".ca", ca()).map(BackupSettings::trust)));
-        }
-    }
 
     /** The way into an S3 store. */
     public record Store(
@@ -165,7 +136,7 @@ public final class BackupSettings {
         return new Access(
                 () -> S3Login.parse(secret(file, ErrorCode.STORE_FAILED), file.toString()),
                 Optional.ofNullable(store.region()),
-                path(key + ".ca", store.ca()).map(BackupSettings::trust),
+                path(key + ".ca", store.ca()).map(CaFile::read),
                 proxy(key, store));
     }
 
@@ -207,7 +178,7 @@ public final class BackupSettings {
                             () -> login,
                             variable(env, "AWS_REGION")
                                     .or(() -> variable(env, "AWS_DEFAULT_REGION")),
-                            variable(env, "AWS_CA_BUNDLE").map(Path::of).map(BackupSettings::trust),
+                            variable(env, "AWS_CA_BUNDLE").map(Path::of).map(CaFile::read),
                             endpoint ->
                                     variable(env, HttpProxy.VARIABLE)
                                             .map(
@@ -244,9 +215,7 @@ public final class BackupSettings {
                             variable(env, "VAULT_TRANSIT_MOUNT").orElse(TransitKeys.KIND),
                             variable(env, "VAULT_NAMESPACE"),
                             token::get,
-                            variable(env, "VAULT_CACERT")
-                                    .map(Path::of)
-                                    .map(BackupSettings::trust)));
+                            variable(env, "VAULT_CACERT").map(Path::of).map(CaFile::read)));
         } catch (IllegalArgumentException wrong) {
             throw new MirachException(ErrorCode.INVALID_CONFIG, wrong.getMessage(), wrong)
                     .withRemedy("check VAULT_ADDR, VAULT_TRANSIT_MOUNT and VAULT_NAMESPACE");
@@ -267,20 +236,6 @@ public final class BackupSettings {
                     .withRemedy("put them into " + file + ", for the worker's user alone");
         } catch (MirachException open) {
             throw new MirachException(code, open.getMessage(), open).withRemedy(open.remedy());
-        }
-    }
-
-    private static TrustManager trust(Path file) {
-        try {
-            List<X509Certificate> authorities = Pem.certificates(ConfigText.read(file));
-            if (authorities.isEmpty()) {
-                throw new MirachException(
-                        ErrorCode.INVALID_CONFIG, file + " holds no certificate in PEM");
-            }
-            return TrustStore.of(authorities);
-        } catch (IllegalArgumentException wrong) {
-            throw new MirachException(
-                    ErrorCode.INVALID_CONFIG, file + ": " + wrong.getMessage(), wrong);
         }
     }
 

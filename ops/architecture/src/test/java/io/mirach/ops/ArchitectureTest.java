@@ -16,10 +16,10 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.Slice;
-import io.mirach.backup.BackupSettings;
 import io.mirach.backup.key.KeyVersion;
 import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.key.TransitKeys;
+import io.mirach.backup.key.TransitSettings;
 import io.mirach.cli.CommandProvider;
 import io.mirach.cli.ExitCode;
 import java.util.stream.Stream;
@@ -49,7 +49,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule nvme = knowsOnly("nvme", "serving", "client", "protocol", "model");
 
-    @ArchTest static final ArchRule config = knowsOnly("config", "protocol");
+    @ArchTest static final ArchRule config = knowsOnly("config", "tls", "protocol");
 
     @ArchTest
     static final ArchRule gateway =
@@ -154,7 +154,7 @@ class ArchitectureTest {
                                                             KeyWrapper.class,
                                                             KeyVersion.class,
                                                             TransitKeys.class,
-                                                            BackupSettings.Transit.class))));
+                                                            TransitSettings.class))));
 
     @ArchTest
     static final ArchRule ratisStaysBehindItsSeam =

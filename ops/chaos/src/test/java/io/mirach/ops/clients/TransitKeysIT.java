@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.backup.BackupSettings;
 import io.mirach.backup.key.KeyHolder;
 import io.mirach.backup.key.KeyWrapper;
+import io.mirach.backup.key.TransitSettings;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.tls.PrivateFiles;
@@ -102,7 +103,7 @@ class TransitKeysIT {
                         BackupSettings.of(
                                         new BackupSettings.Content(
                                                 null,
-                                                new BackupSettings.Transit(
+                                                new TransitSettings(
                                                         vault.address(),
                                                         mount,
                                                         token.toString(),

@@ -6,7 +6,7 @@ import static io.mirach.config.ConfigFile.required;
 import static io.mirach.config.ConfigFile.size;
 import static io.mirach.config.ConfigFile.time;
 
-import io.mirach.backup.BackupSettings;
+import io.mirach.backup.key.TransitSettings;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.config.ConfigFile;
@@ -98,7 +98,7 @@ public final class NodeConfigFile {
             String stateDir,
             String auditSyslog,
             Boolean refuseOtherUsers,
-            BackupSettings.Transit transit,
+            TransitSettings transit,
             Limits limits) {}
 
     /** The part under {@code limits}. */
