@@ -33,3 +33,9 @@ await_that() { # FACT COMMAND...
 }
 
 await() { await_that "'$*' succeeds" "$@"; } # COMMAND...
+
+# The command must fail, and say why. Its output stays in the file 'answer'.
+refused() { # PATTERN COMMAND...
+    ! "${@:2}" >answer 2>&1 || fail "not refused: ${*:2}"
+    grep -qE -- "$1" answer || fail "${*:2} does not say '$1': $(cat answer)"
+}

@@ -63,8 +63,9 @@ add_data() {
     # At the merge rate of this cluster, this goes on while the next nodes are replaced.
     api DELETE "/v1/volumes/$name/snapshots/merged"
     rm "expected/$name@merged"
-    [ -z "$token" ] || "$old" token create "user-$name" --role project-user --project "$name" >"token-$name" 2>>commands.log
-    ((level < 4)) || change_pooled_data
+    api POST /v1/tokens "{\"name\": \"user-$name\", \"role\": \"project-user\", \"projects\": [\"$name\"]}"
+    jq -er .token answer >"token-$name"
+    change_pooled_data
 }
 
 # The volume "saved" is backed up, and "mapped" is written over NVMe/TCP. Both are in the second pool.
@@ -72,7 +73,7 @@ add_data() {
 add_pooled_data() {
     local name
     api POST /v1/pools '{"name": "second", "settings": {"placementGroups": 2, "maxBytes": 1073741824}}'
-    await "the pool is ready" shows /v1/pools/second .ready
+    await_view "the pool is ready" /v1/pools/second .ready
     for name in saved mapped; do api POST /v1/volumes "{\"name\": \"$name\", \"sizeBytes\": 16777216, \"pool\": \"second\"}"; done
     truncate -s 16M expected/saved
     api POST '/v1/volumes/mapped/hosts?wait=60s' "{\"host\": \"$HOST_NQN\", \"gateways\": [\"gateway\"]}"
@@ -83,7 +84,7 @@ add_pooled_data() {
     api POST /v1/backup-schedules '{"volumes": ["saved"], "store": "local", "rules": [{"everyMs": 86400000, "keepMs": 2592000000}]}'
     api GET /v1/backup-chains
     chain=$(jq -r '.[0].id' answer)
-    await "the schedule has made a backup" shows "/v1/backup-chains/$chain" '.newest != null and (.backingUp | not)'
+    await_view "the schedule has made a backup" "/v1/backup-chains/$chain" '.newest != null and (.backingUp | not)'
 }
 
 nvme() {
@@ -98,25 +99,25 @@ change_pooled_data() {
     write saved
     written_ms=$(date +%s%3N)
     api POST "/v1/backup-chains/$chain/backups"
-    await "a backup has the last writes" shows "/v1/backup-chains/$chain" ".newest.takenAtMs >= $written_ms and (.backingUp | not)"
+    await_view "a backup has the last writes" "/v1/backup-chains/$chain" ".newest.takenAtMs >= $written_ms and (.backingUp | not)"
     backup=$(jq .newest.number answer)
 }
 
 check_pooled_data() {
     local name=restored-$backup
-    await "the pool is as it was made" shows /v1/pools/second '.placementGroups == 2 and .maxBytes == 1073741824'
-    await "its volumes are in it" shows /v1/volumes 'map(select(.pool == "second").name) | contains(["saved", "mapped"])'
-    nvme read "$blocks" | cmp -s - mapped.raw || die "the NVMe/TCP host does not read what it wrote"
-    await "the backup schedule is there" shows "/v1/backup-chains/$chain" '.rules[0].keepMs == 2592000000 and .problem == null'
+    await_view "the pool is as it was made" /v1/pools/second '.placementGroups == 2 and .maxBytes == 1073741824'
+    await_view "its volumes are in it" /v1/volumes 'map(select(.pool == "second").name) | contains(["saved", "mapped"])'
+    nvme read "$blocks" | cmp -s - mapped.raw || fail "the NVMe/TCP host does not read what it wrote"
+    await_view "the backup schedule is there" "/v1/backup-chains/$chain" '.rules[0].keepMs == 2592000000 and .problem == null'
     api POST /v1/restores "{\"store\": \"local\", \"source\": \"saved\", \"number\": $backup, \"name\": \"$name\"}"
-    await "the backup is restored" shows "/v1/restores/$(jq .id answer)" '.state == "DONE"'
+    await_view "the backup is restored" "/v1/restores/$(jq .id answer)" '.state == "DONE"'
     cp expected/saved "expected/$name"
 }
 
 check_blocks() {
     local file
     for file in expected/*; do
-        qemu-img compare -q -f raw -F raw "$file" "$(uri "${file#*/}")" || die "${file#*/} is not what was written"
+        qemu-img compare -q -f raw -F raw "$file" "$(uri "${file#*/}")" || fail "${file#*/} is not what was written"
     done
 }
 
@@ -126,21 +127,20 @@ check_tenants() {
     for ((set = 1; set <= sets; set++)); do
         token=$(cat "token-v$set")
         api POST "/v1/volumes/v$set/snapshots" "{\"name\": \"by-tenant-$SECONDS\"}"
-        await "a tenant is answered" answers GET "/v1/volumes/v$((set % sets + 1))"
-        [ "$code" = 404 ] || die "the tenant of v$set gets $code for another's volume"
+        await_that "a tenant is answered" answers GET "/v1/volumes/v$((set % sets + 1))"
+        [ "$code" = 404 ] || fail "the tenant of v$set gets $code for another's volume"
     done
 }
 
 check_data() {
-    ((level < 4)) || check_pooled_data
+    check_pooled_data
     check_blocks
-    if [ -n "$token" ]; then
-        check_tenants
-        "$new" audit show --volume v1 -o json --endpoint "unix:$dir/state-1/admin.sock" >answer
-        grep -q create-volume answer || die "the audit log has lost the creation of v1: $(cat answer)"
-    fi
-    await "all quotas are there" shows /v1/projects "map(select(.quota.maxVolumes == 7)) | length == $sets"
-    await "all schedules and tags are there" shows /v1/volumes \
+    check_tenants
+    await curl -fsS -m 100 --unix-socket state-1/admin.sock http://localhost/v1/audit
+    jq -e 'any(.[].event; .target == "v1" and (tojson | contains("create-volume")))' answer >/dev/null ||
+        fail "the audit log has lost the creation of v1: $(cat answer)"
+    await_view "all quotas are there" /v1/projects "map(select(.quota.maxVolumes == 7)) | length == $sets"
+    await_view "all schedules and tags are there" /v1/volumes \
         "map(select(.schedule.rules[0].keepMs == 86400000 and .labels.tags.set == .name)) | length == $sets"
-    ! compgen -G 'node-*/raft/[lr]*-*-*' >answer || die "a replica was quarantined: $(cat answer)"
+    ! compgen -G 'node-*/raft/[lr]*-*-*' >answer || fail "a replica was quarantined: $(cat answer)"
 }
