@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.AccessView;
+import io.mirach.tls.Token;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -89,6 +90,11 @@ class ClosedClusterIT {
         return folder.resolve("state-" + node + "/admin.sock");
     }
 
+    /** With the login of an administrator, over TLS. */
+    private String asUser(String line) {
+        return mirach(line).run(LIMIT);
+    }
+
     /** In this JVM, outside the namespace: only for commands that need no port. */
     private String asRoot(int node, String line) {
         return terminal(node).run(InputStream.nullInputStream(), words(line));
@@ -150,7 +156,7 @@ class ClosedClusterIT {
                 .doesNotContain("--endpoint");
         asRoot(3, joins.get(1));
         String invitation = atSocket(3, "user add alice --role admin").run(LIMIT);
-        mirach(printedCommands(invitation).get(0)).run(LIMIT);
+        asUser(printedCommands(invitation).get(0));
         start(
                 "gateway",
                 "hv",
@@ -159,24 +165,24 @@ class ClosedClusterIT {
                 listen: [unix://~/nbd.sock, tcp://HOST:10809]
                 state-dir: ~/state-hv
                 """);
-        String join = printedCommands(mirach("gateway add hv --host " + HOST).run(LIMIT)).get(0);
-        mirach(join + " --config ~/hv.yaml").run(LIMIT);
+        String join = printedCommands(asUser("gateway add hv --host " + HOST)).get(0);
+        asUser(join + " --config ~/hv.yaml");
     }
 
     @Test
     void eachClientGetsItsOwnVolumeAndNoOther() throws IOException, InterruptedException {
         formCluster();
-        Files.writeString(folder.resolve("ca.pem"), asRoot(1, "ca show --pem"));
+        Files.writeString(folder.resolve("ca.pem"), asUser("ca show --pem"));
         for (String name : List.of("near", "far")) {
-            asRoot(1, "volume create " + name + " --size 8MiB");
+            asUser("volume create " + name + " --size 8MiB");
         }
-        mirach("gateway client-cert host7 --dir ~/host7").run(LIMIT);
-        asRoot(1, "gateway client-cert host8 --dir ~/host8");
-        awaitByCommand().atMost(LIMIT).until(() -> asRoot(1, "gateway ls").contains("nbds://"));
-        assertThat(mirach("attach far --to host7 --gateway hv").run(LIMIT))
+        asUser("gateway client-cert host7 --dir ~/host7");
+        asUser("gateway client-cert host8 --dir ~/host8");
+        awaitByCommand().atMost(LIMIT).until(() -> asUser("gateway ls").contains("nbds://"));
+        assertThat(asUser("attach far --to host7 --gateway hv"))
                 .contains("nbds://" + HOST + ":10809/far");
         String own = "nbd+unix:///near?socket=" + folder.resolve("nbd/near.sock");
-        assertThat(asRoot(1, "attach near --owner " + NOBODY)).contains(own);
+        assertThat(asUser("attach near --owner " + NOBODY)).contains(own);
 
         rootNeedsNoUserAndLeavesNoToken();
         rootGetsALinkThatLogsInOnce();
@@ -193,8 +199,7 @@ class ClosedClusterIT {
         // Only new connections, so that the cluster is not disturbed.
         String rule = " INPUT -w -p tcp --syn --dport 7432 -j REJECT";
         inHost(("iptables -A" + rule).split(" ", -1)).run(LIMIT);
-        String output =
-                mirach("doctor -c ~/node-1.yaml -c ~/hv.yaml --bundle ~/bundle.zip").run(LIMIT);
+        String output = asUser("doctor -c ~/node-1.yaml -c ~/hv.yaml --bundle ~/bundle.zip");
         inHost(("iptables -D" + rule).split(" ", -1)).run(LIMIT);
 
         assertThat(
@@ -265,7 +270,7 @@ class ClosedClusterIT {
 
     private void theProxmoxPluginWorksWithAPlatformsToken() throws IOException {
         Path token = Files.writeString(folder.resolve("token"), platformToken("proxmox", "pve"));
-        asRoot(1, "pool create fast --placement-groups 1 --max-bytes 64MiB");
+        asUser("pool create fast --placement-groups 1 --max-bytes 64MiB");
         // Each has a storage of its own.
         List<Command.Running> scripts = new ArrayList<>();
         for (String tests : List.of("plugin.t", "sequences.t")) {
@@ -286,8 +291,12 @@ class ClosedClusterIT {
 
     /** For a new project. */
     private String platformToken(String name, String project) {
-        asRoot(1, "project set " + project);
-        return asRoot(1, "token create " + name + " --role platform --project " + project).strip();
+        asUser("project set " + project);
+        return asUser("token create " + name + " --role platform --project " + project)
+                .lines()
+                .filter(line -> Token.parse(line).isPresent())
+                .findFirst()
+                .orElseThrow();
     }
 
     private void aVolumesSocketIsForItsOwner(String uri) {
@@ -346,12 +355,11 @@ class ClosedClusterIT {
                                 + HOST
                                 + ",server.port=10809,export=far,tls-creds=tls,tls-hostname=hv");
 
-        mirach("access revoke client host7").run(LIMIT);
+        asUser("access revoke client host7");
 
         await().atMost(LIMIT).until(guest::output, output -> output.contains("write failed"));
         refused(inHost("nbdinfo", "--size", withTls("far", "host7")));
-        assertThat(asRoot(1, "gateway client-cert host7 --dir ~/host7"))
-                .contains("it has a new one");
+        assertThat(asUser("gateway client-cert host7 --dir ~/host7")).contains("it has a new one");
     }
 
     /** The answer's body, and its status at the end. */
@@ -409,7 +417,7 @@ class ClosedClusterIT {
     }
 
     private String edgesKey() {
-        return asRoot(1, "gateway key --config ~/edge.yaml").strip();
+        return asUser("gateway key --config ~/edge.yaml").strip();
     }
 
     private String atEdge(String export) {
@@ -441,9 +449,9 @@ class ClosedClusterIT {
         for (String export : List.of("unordered", "unordered@night", "far")) {
             refused(inHost("nbdinfo", "--size", atEdge(export)));
         }
-        assertThat(refusedAsRoot(1, "attach far --gateway edge"))
+        assertThat(refused(mirach("attach far --gateway edge")))
                 .contains("is restricted to project cloud");
-        assertThat(asRoot(1, "attach near --owner " + NOBODY))
+        assertThat(asUser("attach near --owner " + NOBODY))
                 .as("at the only gateway that may get it")
                 .contains("nbd/near.sock");
 
@@ -468,8 +476,8 @@ class ClosedClusterIT {
 
     private void aGuestInPlainTextHoldsUpTheClosingUnlessForced() {
         String uri = "nbd://" + HOST + ":10809/far";
-        asRoot(1, "cluster relax-auth");
-        mirach("attach far --gateway hv").run(LIMIT);
+        asUser("cluster relax-auth");
+        asUser("attach far --gateway hv");
         // A call without a token keeps the cluster open until the gateway has told of its guest.
         mirach("volume ls --endpoint " + HOST + ":7410")
                 .env("XDG_CONFIG_HOME", folder.resolve("stranger").toString())
@@ -482,7 +490,7 @@ class ClosedClusterIT {
                         output -> output.contains("gateway hv has 1 NBD connection"));
         assertThat(guest.output()).doesNotContain("write failed");
 
-        mirach("cluster enforce-auth --force").run(LIMIT);
+        asUser("cluster enforce-auth --force");
 
         await().atMost(LIMIT).until(guest::output, output -> output.contains("write failed"));
         assertThat(refused(inHost("nbdinfo", "--size", uri))).contains("TLS");

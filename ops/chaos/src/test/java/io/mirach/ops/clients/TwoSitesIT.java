@@ -180,9 +180,9 @@ class TwoSitesIT {
     }
 
     private void takeOver() {
-        first.mirach("volume create db-data --size 8MiB");
+        first.mirach("volume create db-data --size 32MiB");
         first.mirach("volume create db-log --size 1MiB");
-        first.write("db-data", MIB, noise(6));
+        first.write("db-data", MIB, noise(24));
         first.mirach("backup schedule db-data db-log --to paris --every 10s --keep 1h");
         List<Long> countedAtMs = new CopyOnWriteArrayList<>();
         try (MirachClient guest = first.connect()) {
@@ -237,7 +237,7 @@ class TwoSitesIT {
     }
 
     private void failBack() {
-        second.write("db-data", 6 * MIB, noise(2));
+        second.write("db-data", 20 * MIB, noise(10));
         second.mirach("backup create db-data");
         first.cluster.heal();
         await().until(() -> first.cluster.attempt("status").output().contains("SPLIT_BRAIN"));
@@ -255,7 +255,7 @@ class TwoSitesIT {
         }
         first.mirach("standby create paris/db-data --fail-back");
         assertThat(parts(second, "db-data").stream().mapToLong(part -> get(part).length).sum())
-                .isBetween(2L * MIB, 3L * MIB);
+                .isBetween(10L * MIB, 11L * MIB);
         hidden.forEach(this::put);
         assertThat(first.cluster.attempt("status").output()).doesNotContain("SPLIT_BRAIN");
 
