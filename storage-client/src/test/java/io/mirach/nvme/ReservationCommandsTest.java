@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What needs no cluster. NvmeReservationsIT has the rest. */
+/** What needs no cluster. NvmeHostsIT has the rest. */
 class ReservationCommandsTest {
     private static final String OTHER = "nqn.other";
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.ReservationsView.RegistrantView;
 import io.mirach.host.HostIdentity;
 import io.mirach.host.NvmeHost;
@@ -20,58 +21,68 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two Linux hosts at two gateways fence each other by persistent reservations. */
-class NvmeReservationsIT {
+/** Two Linux hosts at two gateways: a volume migrates between them, and reservations fence them. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class NvmeHostsIT {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String DISK = "/dev/nvme0n1";
     private static final String FIO =
             "fio --name=w --thread --direct=1 --ioengine=libaio --iodepth=8 --size=1m --bs=32k --rw=write"
                     + " --verify=pattern --verify_fatal=1 --verify_state_save=0 --filename="
                     + DISK;
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    Path folder;
-
+    @AutoClose private TestCluster closed;
     private Cluster cluster;
+    private HostClient hosts;
+    private Host one;
+    private Host two;
 
     /** Its number is its key. */
     private final class Host {
         final int key;
         final Guest guest;
+        final HostIdentity identity;
         final URI uri;
         final Gateway gateway;
 
         Host(int key, Guest guest) {
             this.key = key;
             this.guest = guest;
+            identity = new HostIdentity("nqn.host" + key, new UUID(1, key));
             uri = URI.create("nvme://" + cluster.network().nativeAddress(3 + key));
             gateway = cluster.newGateway("gateway-" + key, 3 + key, uri);
             gateway.start();
         }
 
-        void connect() throws InterruptedException {
-            HostIdentity identity = new HostIdentity("nqn.host" + key, new UUID(1, key));
-            HostOrderRequest request =
-                    new HostOrderRequest(
-                            identity.nqn(),
-                            List.of(gateway.name()),
-                            Attachment.Mode.SHARED,
-                            List.of(),
-                            false);
-            String subsystem =
-                    new HostClient(cluster.admin())
-                            .order("db", request, Duration.ofSeconds(60))
-                            .subsystem();
+        HostOrderRequest request(Attachment.Mode mode) {
+            return new HostOrderRequest(
+                    identity.nqn(), List.of(gateway.name()), mode, List.of(), false);
+        }
+
+        void share(String volume) throws InterruptedException {
+            connect(hosts.order(volume, request(Attachment.Mode.SHARED), PATIENCE));
+        }
+
+        void connect(HostOrderView order) throws InterruptedException {
             NvmeAddress address =
                     NvmeAddress.parse("nvme+plain://" + Guest.router(0) + ":" + uri.getPort());
             guest.run(
                     "echo %s >/dev/nvme-fabrics; until [ -b %s ]; do usleep 50000; done"
                             .formatted(
                                     NvmeHost.options(
-                                            identity, subsystem, address, Optional.empty()),
+                                            identity, order.subsystem(), address, Optional.empty()),
                                     DISK));
         }
 
@@ -94,11 +105,17 @@ class NvmeReservationsIT {
 
         /** Returns once writes flow. They go on until one fails. */
         void startWriting() throws InterruptedException {
+            guest.run(
+                    "cd /tmp; rm -f ended; (%s --verify_pattern=255 --do_verify=0 --loops=1000000 || true; : >ended) >fio.out 2>&1 &"
+                            .formatted(FIO));
+            awaitWrites();
+        }
+
+        void awaitWrites() throws InterruptedException {
             String written = "$(awk '{print $5}' /sys/block/nvme0c0n1/stat)";
             guest.run(
-                    ("cd /tmp; rm -f ended; n=%s; (%s --verify_pattern=255 --do_verify=0 --loops=1000000 || true; : >ended) >fio.out 2>&1 &"
-                                    + " until [ %s -gt $((n + 32)) ]; do usleep 100000; done")
-                            .formatted(written, FIO, written));
+                    "n=%s; until [ %s -gt $((n + 64)) ]; do test ! -e /tmp/ended; usleep 100000; done"
+                            .formatted(written, written));
         }
 
         void awaitConflict() throws InterruptedException {
@@ -110,26 +127,61 @@ class NvmeReservationsIT {
         }
     }
 
-    @Test
-    void noWriteOfAPreemptedHostLands() throws Exception {
+    @BeforeAll
+    void start(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
         Optional<String> missing = Guest.unavailable(Guest.NEWEST);
         assumeTrue(missing.isEmpty(), missing.orElse(""));
-        try (TestCluster closed = new TestCluster(folder)) {
-            cluster = closed.processes();
-            Guest first = cluster.newGuest(Guest.NEWEST);
-            Guest second = cluster.newGuest(Guest.NEWEST);
-            closed.form(true);
-            Host one = new Host(1, first);
-            Host two = new Host(2, second);
-            cluster.createVolume("db", 16 << 20, 64 << 10);
-            cluster.await("the gateways", () -> cluster.admin().gateways().size() == 2);
-            for (Host host : List.of(one, two)) {
-                host.connect();
-                host.register();
-            }
-            preemptForExclusiveAccess(one, two);
-            preemptAmidFailures(two, one);
+        closed = new TestCluster(folder);
+        cluster = closed.processes();
+        Guest first = cluster.newGuest(Guest.NEWEST);
+        Guest second = cluster.newGuest(Guest.NEWEST);
+        closed.form(true);
+        one = new Host(1, first);
+        two = new Host(2, second);
+        hosts = new HostClient(cluster.admin());
+        cluster.await("the gateways", () -> cluster.admin().gateways().size() == 2);
+    }
+
+    @AfterEach
+    void disconnect() throws InterruptedException {
+        for (Host host : List.of(one, two)) {
+            host.guest.run(
+                    "nvme disconnect-all; while [ -e %s ]; do usleep 50000; done".formatted(DISK));
         }
+    }
+
+    @Test
+    @Order(1)
+    void aMigratingHostKeepsWritingUntilTheDestinationDoes() throws Exception {
+        cluster.createVolume("vm", 16 << 20, 64 << 10);
+        one.share("vm");
+        one.startWriting();
+
+        two.connect(hosts.migrate("vm", two.request(Attachment.Mode.READ_WRITE), PATIENCE));
+        two.fio(255, "--verify_only");
+        one.awaitWrites();
+        assertThat(hosts.all())
+                .extracting(HostOrderView::mode)
+                .containsExactly(Attachment.Mode.READ_WRITE, Attachment.Mode.READ_WRITE);
+
+        two.fio(1, "");
+        assertThat(hosts.all()).extracting(HostOrderView::host).containsExactly("nqn.host2");
+        one.guest.run("until [ -e /tmp/ended ]; do usleep 100000; done");
+        two.fio(1, "--verify_only");
+    }
+
+    /** Last, because it kills a node. */
+    @Test
+    @Order(2)
+    void noWriteOfAPreemptedHostLands() throws Exception {
+        cluster.createVolume("db", 16 << 20, 64 << 10);
+        for (Host host : List.of(one, two)) {
+            host.share("db");
+            host.register();
+        }
+
+        preemptForExclusiveAccess(one, two);
+        preemptAmidFailures(two, one);
     }
 
     private void preemptForExclusiveAccess(Host winner, Host loser) throws InterruptedException {
