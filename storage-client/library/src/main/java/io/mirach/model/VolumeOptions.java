@@ -82,10 +82,9 @@ public final class VolumeOptions {
 
     /** The level that a cluster needs to store these. */
     public int level() {
-        if (doubt.isPresent() || recoveredHead.isPresent()) {
-            return Math.max(ClusterLevel.SAFE_DEFAULTS, set.level());
-        }
-        return dataKey.isPresent() ? Math.max(ClusterLevel.DATA_KEYS, set.level()) : set.level();
+        return doubt.isPresent() || recoveredHead.isPresent()
+                ? Math.max(ClusterLevel.SAFE_DEFAULTS, set.level())
+                : set.level();
     }
 
     /** The change that turns the defaults into these. It has neither data key nor doubt. */

@@ -23,7 +23,7 @@ final class AlertRoutes {
                                         request, admin.alertAdmin().all(), AlertTargetView::name));
         routes.post(AlertCalls.TARGETS, Permission.ADMINISTER)
                 .named("addAlertTarget", "Send alerts by mail or to a webhook")
-                .details("It sends no test, and may be repeated. Needs a cluster at level 6.")
+                .details("It sends no test, and may be repeated.")
                 .body(AddAlertRequest.class)
                 .answers(
                         AlertTargetView.class,

@@ -4,6 +4,7 @@ import io.mirach.admin.ClusterView;
 import io.mirach.admin.DfView;
 import io.mirach.admin.StatusView;
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -195,10 +196,9 @@ public final class ClusterAdmin {
         return new EventRecorder(node, parts.meta(), statusAdmin(), parts.clock(), unansweredMs);
     }
 
-    /** What is in force. */
-    int level() {
-        leader.awaitReady();
-        return leader.level().inForce();
+    /** Fails with UNSUPPORTED_VERSION while the cluster awaits its migration. */
+    void requireServing(String what) {
+        leader.requireLevel(ClusterLevel.OLDEST_SERVING, what);
     }
 
     /** See {@link MetaLeader#outcomeOf}. */
@@ -290,12 +290,7 @@ public final class ClusterAdmin {
 
     CloneAdmin cloneAdmin() {
         return new CloneAdmin(
-                leader,
-                creations(),
-                volumeAdmin(),
-                snapshotAdmin(),
-                parts.blockQueries(),
-                parts.clock());
+                leader, creations(), volumeAdmin(), parts.blockQueries(), parts.clock());
     }
 
     TrashAdmin trashAdmin() {

@@ -75,7 +75,7 @@ final class DiskRoutes {
                         (admin, request) -> admin.diskAdmin().encryption());
         routes.post(DiskEncryptionCalls.PATH, Permission.GRANT)
                 .named("setRecoveryKey", "Set the recovery key, and require LUKS under new disks")
-                .details("It changes no disk, and may be repeated. Needs a cluster at level 6.")
+                .details("It changes no disk, and may be repeated.")
                 .body(RecoveryKeyRequest.class)
                 .does((admin, request, body) -> admin.diskAdmin().setRecoveryKey(body));
         routes.betweenNodes()

@@ -3,7 +3,6 @@ package io.mirach.server.admin;
 import io.javalin.http.Context;
 import io.mirach.admin.DryRunRequest;
 import io.mirach.admin.Routes;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -12,7 +11,6 @@ import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.InnerRequest;
 import io.mirach.server.admin.http.Query;
 import io.mirach.server.admin.leader.DryRun;
-import io.mirach.server.cluster.MetaGroup;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,7 +32,7 @@ record DryRuns(List<ApiRoutes.Row> rows) {
         routes.post(Routes.DRY_RUN, Permission.LOCATE)
                 .named("dryRun", "Check changes without making them")
                 .details(
-                        "Each call needs its own route's permission. The answer is that of the first refused call, or 204. Needs a cluster at level 5.")
+                        "Each call needs its own route's permission. The answer is that of the first refused call, or 204.")
                 .body(DryRunRequest.class)
                 .doesHere(this::check);
     }
@@ -53,9 +51,7 @@ record DryRuns(List<ApiRoutes.Row> rows) {
     private void checkOnLeader(
             ThisNode node, ClusterAdmin admin, Context request, DryRunRequest body)
             throws InterruptedException {
-        if (admin.level() < ClusterLevel.DRY_RUNS) {
-            throw MetaGroup.levelTooLow(ClusterLevel.DRY_RUNS, DryRunRequest.SUBJECT);
-        }
+        admin.requireServing("a dry run");
         DryRun run = new DryRun();
         ClusterAdmin dry = admin.in(run);
         for (DryRunRequest.Call call : body.calls()) {

@@ -28,7 +28,7 @@ final class MasterKeyRoutes {
                                         MasterKeyView::name));
         routes.post(MasterKeyCalls.KEYS, Permission.ADMINISTER)
                 .named("addMasterKey", "Give a project a master key")
-                .details("Create the key in the key service first. Needs a cluster at level 6.")
+                .details("Create the key in the key service first.")
                 .body(AddMasterKeyRequest.class)
                 .answers(
                         MasterKeyView.class,

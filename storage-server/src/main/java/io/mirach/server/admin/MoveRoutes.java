@@ -32,7 +32,7 @@ final class MoveRoutes {
                         (admin, request) -> admin.moveAdmin().one(NamedVolume.of(request)));
         routes.post(MoveClient.MOVE, Permission.CHANGE_VOLUMES)
                 .named("moveVolume", "Start moving a volume to another pool")
-                .details("It may be repeated. Needs a cluster at level 6.")
+                .details("It may be repeated.")
                 .body(MoveVolumeRequest.class)
                 .answers(
                         VolumeMoveView.class,

@@ -14,7 +14,7 @@ public interface NodeControl {
     /**
      * Gives an empty folder an identity and a port, and remembers it. The node opens it once the
      * cluster map lists the result. A folder with a sound data dir of this node keeps its identity.
-     * Idempotent; needs level 4.
+     * Idempotent.
      */
     DataDir prepareDir(String path);
 

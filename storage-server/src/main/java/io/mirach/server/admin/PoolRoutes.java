@@ -39,7 +39,7 @@ final class PoolRoutes {
                                 admin.poolAdmin().set(request.pathParam("name"), body));
         routes.delete(PoolClient.POOL, Permission.ADMINISTER)
                 .named("removePool", "Remove an empty pool")
-                .details("Its placement groups follow within minutes. Needs a cluster at level 6.")
+                .details("Its placement groups follow within minutes.")
                 .does((admin, request) -> admin.poolAdmin().remove(request.pathParam("name")));
         routes.get(PoolClient.LEVELLING, Permission.OBSERVE)
                 .named("getLevelling", "Show the moves that level the disks")

@@ -33,7 +33,7 @@ final class SsoRoutes {
         routes.post(SsoCalls.SETTINGS, Permission.GRANT)
                 .named("setSso", "Let users log in at an OpenID Connect provider")
                 .details(
-                        "The provider must answer. A change revokes all tokens from single sign-on. Needs a cluster at level 6.")
+                        "The provider must answer. A change revokes all tokens from single sign-on.")
                 .body(SetSsoRequest.class)
                 .answers(SsoView.class, (admin, request, body) -> admin.ssoAdmin(link).set(body));
         routes.delete(SsoCalls.SETTINGS, Permission.GRANT)

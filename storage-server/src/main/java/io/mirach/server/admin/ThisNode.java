@@ -6,9 +6,9 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.console.LoginLinks;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.Exchange;
+import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.http.LeaderForwarding;
 import io.mirach.server.admin.http.Query;
-import io.mirach.server.admin.http.RequestLevel;
 import io.mirach.server.telemetry.NodeMetrics;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -50,9 +50,12 @@ record ThisNode(
         }
     }
 
-    /** On the leader: fails if a parameter or header needs a higher level or another permission. */
+    /**
+     * On the leader: fails if a header does not fit the path, or a parameter needs another
+     * permission.
+     */
     void requireParameters(Context request) {
-        RequestLevel.require(request, member().admin()::level);
+        IfMatch.requireHeeded(request);
         for (var guarded : Exchange.current().route().input().guarded().entrySet()) {
             if (Query.of(request).isSet(guarded.getKey())) {
                 callers.require(request, guarded.getValue());

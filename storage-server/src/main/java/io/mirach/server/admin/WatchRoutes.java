@@ -85,7 +85,7 @@ final class WatchRoutes {
                                 admin.watchAdmin().search(new VolumeQuery(Query.of(request))));
         routes.get(Routes.EVENTS, Permission.OBSERVE)
                 .named("searchEvents", "Search the history of health, nodes, disks and repairs")
-                .details("The newest event comes first. The cluster must be at level 5.")
+                .details("The newest event comes first.")
                 .takes(Parameter.Q, Parameter.KIND, Parameter.SEVERITY)
                 .takes(Parameter.SINCE, Parameter.UNTIL, Parameter.BEFORE, Parameter.COUNT)
                 .answers(

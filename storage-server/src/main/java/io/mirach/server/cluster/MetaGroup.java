@@ -2,10 +2,7 @@ package io.mirach.server.cluster;
 
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Caller;
-import io.mirach.model.trust.Permission;
-import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
@@ -16,7 +13,6 @@ import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.CheckedOrder;
-import io.mirach.server.metadata.Lapses;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
@@ -30,7 +26,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /** This node's way into the meta group, as a member or not. Thread-safe; never blocks. */
 public final class MetaGroup {
@@ -84,7 +79,7 @@ public final class MetaGroup {
         }
     }
 
-    // Released clients recognize "If-Match" and "a dry run" at the start of the message.
+    // Clients of 0.6.0 recognize "a dry run" at the start of the message.
     public static MirachException levelTooLow(int level, String what) {
         return new MirachException(
                         ErrorCode.UNSUPPORTED_VERSION, what + " needs a cluster at level " + level)
@@ -133,9 +128,7 @@ public final class MetaGroup {
      * UNSUPPORTED_VERSION if it is of a level that is not in force.
      */
     public CompletableFuture<MetaReply> propose(MetaCommand command) {
-        // Its sender may be no member, and then does not know the level in force.
-        if (command instanceof AuditCommand.Noted noted
-                && state.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+        if (command instanceof AuditCommand.Noted noted) {
             return log(new AuditCommand.Refused(noted.events(), noted.kept()));
         }
         if (command.level() <= state.level().inForce()) {
@@ -150,47 +143,14 @@ public final class MetaGroup {
     public CompletableFuture<MetaReply> order(
             Caller caller, String action, MetaCommand command, long nowMs) {
         // A new leader may have yet to apply that the cluster is secured.
-        return ready().thenCompose(
-                        ready -> {
-                            MetaCommand entry = audited(caller, action, command, nowMs);
-                            // A tenant's records must not name what others end meanwhile.
-                            boolean endsRights =
-                                    caller.may(Permission.MAINTAIN)
-                                            || (caller.role() == Role.GATEWAY
-                                                    && command instanceof TrustCommand.Redeem);
-                            return entry instanceof AuditCommand.Ordered && endsRights
-                                    ? proposeAndEndLapses(
-                                            command,
-                                            change -> audited(caller, action, change, nowMs))
-                                    : propose(entry);
-                        });
-    }
-
-    /** Below level 4, what rested on a right ends by further entries, each after the one before. */
-    private CompletableFuture<MetaReply> proposeAndEndLapses(
-            MetaCommand command, UnaryOperator<MetaCommand> audited) {
-        MetaState before = state;
-        return propose(audited.apply(command))
-                .thenCompose(
-                        reply -> {
-                            CompletableFuture<MetaReply> last =
-                                    CompletableFuture.completedFuture(reply);
-                            for (MetaCommand end : Lapses.asCommands(before, state)) {
-                                last = last.thenCompose(previous -> propose(audited.apply(end)));
-                            }
-                            return last.thenApply(ended -> reply);
-                        });
+        return ready().thenCompose(ready -> propose(audited(caller, action, command, nowMs)));
     }
 
     /** What {@link #order} logs. */
     public MetaCommand audited(Caller caller, String action, MetaCommand command, long nowMs) {
-        MetaState now = state;
-        if (now.security().isEmpty() && !(command instanceof TrustCommand)) {
-            return command;
-        }
-        return now.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY
-                ? CheckedOrder.by(caller, action, command, nowMs)
-                : AuditCommand.Ordered.by(caller, action, command, nowMs);
+        return state.security().isEmpty() && !(command instanceof TrustCommand)
+                ? command
+                : CheckedOrder.by(caller, action, command, nowMs);
     }
 
     private CompletableFuture<MetaReply> log(MetaCommand command) {

@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import java.util.Optional;
@@ -16,7 +15,7 @@ public record AboutVolume(VolumeId volume, MetaCommand change, Optional<String> 
 
     @Override
     public int level() {
-        return Math.max(ClusterLevel.PLATFORMS, change.level());
+        return change.level();
     }
 
     @Override

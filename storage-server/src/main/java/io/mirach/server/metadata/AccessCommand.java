@@ -7,7 +7,6 @@ import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.VolumeId;
 import java.util.List;
-import java.util.Optional;
 
 /** Changes of who may use a volume, and where it is offered. */
 public sealed interface AccessCommand extends MetaCommand {
@@ -97,14 +96,6 @@ public sealed interface AccessCommand extends MetaCommand {
     record SetExport(Export export, boolean force, long migrationWindowMs, List<Epoch> expired)
             implements AccessCommand {
         @Override
-        public int level() {
-            if (export.tenant().isPresent()) {
-                return ClusterLevel.CHECKS_AT_APPLY;
-            }
-            return export.audience().isPresent() ? ClusterLevel.TRUST : 0;
-        }
-
-        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ExportChanges.set(state, image, this);
         }
@@ -112,19 +103,11 @@ public sealed interface AccessCommand extends MetaCommand {
 
     /** The same, but it takes force to change the mode of an attachment: that ends its sessions. */
     record SetExportKeepingMode(SetExport order) implements AccessCommand {
-        @Override
-        public int level() {
-            return ClusterLevel.CHECKS_AT_APPLY;
-        }
-
-        /** VOLUME_IN_USE if the gateway holds the volume in another mode. */
-        public Optional<MetaTransition> refusal(MetaState state, ClusterImage image) {
-            return ExportChanges.refusalOfAnotherMode(state, image, order);
-        }
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return refusal(state, image).orElseGet(() -> order.apply(state, image));
+            return ExportChanges.refusalOfAnotherMode(state, image, order)
+                    .orElseGet(() -> order.apply(state, image));
         }
 
         @Override

@@ -17,11 +17,6 @@ public sealed interface AlertCommand extends MetaCommand {
     /** Each has a thread on every member. Replicas apply it, so a change needs a new command. */
     int MAX_TARGETS = 8;
 
-    @Override
-    default int level() {
-        return ClusterLevel.ALERTS;
-    }
-
     /** A new target hears only of later events. */
     record Add(AlertTarget target, boolean replace) implements AlertCommand {
         @Override

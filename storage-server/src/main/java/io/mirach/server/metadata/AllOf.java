@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -10,9 +9,7 @@ import java.util.stream.Collectors;
 public record AllOf(List<MetaCommand> changes) implements MetaCommand {
     @Override
     public int level() {
-        return changes.stream()
-                .mapToInt(MetaCommand::level)
-                .reduce(ClusterLevel.CHECKS_AT_APPLY, Math::max);
+        return changes.stream().mapToInt(MetaCommand::level).reduce(0, Math::max);
     }
 
     @Override

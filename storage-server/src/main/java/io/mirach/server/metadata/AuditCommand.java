@@ -1,9 +1,7 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.AuditEvent;
-import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.audit.ChangedVolumes;
@@ -11,11 +9,6 @@ import java.util.List;
 
 /** What writes the audit log. */
 public sealed interface AuditCommand extends MetaCommand {
-    @Override
-    default int level() {
-        return ClusterLevel.TRUST;
-    }
-
     /**
      * A change that somebody ordered. Its record is made by the same entry, also of a refusal: so
      * there is no change without one.
@@ -24,16 +17,10 @@ public sealed interface AuditCommand extends MetaCommand {
      * @param kept see {@link AuditLog#KEPT}
      */
     record Ordered(AuditEvent event, int kept, MetaCommand change) implements AuditCommand {
-        public static Ordered by(Caller caller, String action, MetaCommand change, long nowMs) {
-            return new Ordered(
-                    AuditEvent.of(caller, action, change.described(), "", nowMs),
-                    AuditLog.KEPT,
-                    change);
-        }
 
         @Override
         public int level() {
-            return Math.max(ClusterLevel.TRUST, change.level());
+            return change.level();
         }
 
         @Override
@@ -66,13 +53,8 @@ public sealed interface AuditCommand extends MetaCommand {
         }
     }
 
-    /** What the leader logs in place of {@link Noted}, from level 4 on. */
+    /** What the leader logs in place of {@link Noted}. */
     record Refused(List<AuditEvent> events, int kept) implements AuditCommand {
-        @Override
-        public int level() {
-            return ClusterLevel.CHECKS_AT_APPLY;
-        }
-
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return MetaTransition.unchanged(state.audited(events, kept));

@@ -1,10 +1,7 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
-import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeOptions;
-import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.backup.BackupChange;
 
@@ -13,15 +10,9 @@ public record BackupCommand(BackupChange change) implements MetaCommand {
     @Override
     public int level() {
         // A backup may come from a cluster of a higher level.
-        boolean encrypted =
-                !CommandParts.of(this, VolumeKey.class).isEmpty()
-                        || CommandParts.of(this, SavedVolume.class).stream()
-                                .anyMatch(volume -> volume.encrypted().isPresent());
         return CommandParts.of(this, VolumeOptions.class).stream()
                 .mapToInt(VolumeOptions::level)
-                .reduce(
-                        Math.max(change.level(), encrypted ? ClusterLevel.DATA_KEYS : 0),
-                        Math::max);
+                .reduce(change.level(), Math::max);
     }
 
     @Override

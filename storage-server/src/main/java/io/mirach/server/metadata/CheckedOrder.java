@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.AuditEvent;
@@ -32,7 +31,7 @@ public record CheckedOrder(Caller caller, AuditEvent event, int kept, MetaComman
 
     @Override
     public int level() {
-        return Math.max(ClusterLevel.CHECKS_AT_APPLY, change.level());
+        return change.level();
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Origin;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
@@ -39,11 +38,6 @@ public record CloneOnTwin(MetaCommand change, long twin, long compared, List<UUI
                 .filter(each -> each.sizeBytes() == sizeBytes)
                 .filter(each -> parent.sealing().filter(s -> s.snapshot() == each.id()).isEmpty())
                 .toList();
-    }
-
-    @Override
-    public int level() {
-        return ClusterLevel.SHARED_LAYERS;
     }
 
     @Override

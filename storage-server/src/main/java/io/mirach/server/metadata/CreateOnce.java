@@ -2,7 +2,6 @@ package io.mirach.server.metadata;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import java.util.Collections;
 import java.util.Comparator;
@@ -35,7 +34,7 @@ public record CreateOnce(
 
     @Override
     public int level() {
-        return Math.max(kind.isPresent() ? ClusterLevel.CHECKS_AT_APPLY : 1, creation.level());
+        return creation.level();
     }
 
     @Override

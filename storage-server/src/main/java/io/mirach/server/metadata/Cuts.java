@@ -39,7 +39,7 @@ public final class Cuts {
      * The hidden snapshot right under the head, if more clones may rest on it. It must have a
      * clone: one without may have been given up, or be forgotten by placement groups already.
      */
-    public static Optional<Snapshot> sharedByClones(ClusterImage image, Volume parent) {
+    static Optional<Snapshot> sharedByClones(ClusterImage image, Volume parent) {
         return parent.tree()
                 .underHead()
                 .flatMap(parent::snapshot)

@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.Replica;
@@ -17,11 +16,6 @@ public sealed interface DiskCommand extends MetaCommand {
 
     /** See {@link #apply}; the node is there, and has joined. */
     MetaTransition applyTo(MetaState state, ClusterImage image, StorageNode known);
-
-    @Override
-    default int level() {
-        return ClusterLevel.CHECKS_AT_APPLY;
-    }
 
     @Override
     default MetaTransition apply(MetaState state, ClusterImage image) {

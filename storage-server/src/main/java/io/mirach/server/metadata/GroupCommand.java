@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proof;
 import io.mirach.model.Replica;
@@ -109,11 +108,6 @@ public sealed interface GroupCommand extends MetaCommand {
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ScrubChanges.rebuilt(state, image, this);
         }
-
-        @Override
-        public int level() {
-            return ClusterLevel.CHECKS_AT_APPLY;
-        }
     }
 
     /**
@@ -132,11 +126,6 @@ public sealed interface GroupCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ScrubChanges.note(state, image, this);
-        }
-
-        @Override
-        public int level() {
-            return ClusterLevel.CHECKS_AT_APPLY;
         }
     }
 

@@ -13,11 +13,6 @@ import java.util.UUID;
 
 /** Changes of host orders, and of the attachments that gateways hold for hosts. */
 public sealed interface HostCommand extends MetaCommand {
-    @Override
-    default int level() {
-        return ClusterLevel.HOST_ORDERS;
-    }
-
     /**
      * Gives a host an order, or its order other gateways and addresses.
      *
@@ -50,7 +45,7 @@ public sealed interface HostCommand extends MetaCommand {
     record OrderWithSecrets(Order order, StoredHostSecrets secrets) implements HostCommand {
         @Override
         public int level() {
-            return secrets.areSealed() ? ClusterLevel.SAFE_DEFAULTS : ClusterLevel.HOST_SECRETS;
+            return secrets.areSealed() ? ClusterLevel.SAFE_DEFAULTS : 0;
         }
 
         @Override
@@ -114,11 +109,6 @@ public sealed interface HostCommand extends MetaCommand {
 
     /** A host's reservation command. */
     record ChangeReservations(Reserve request) implements HostCommand {
-        @Override
-        public int level() {
-            return ClusterLevel.RESERVATIONS;
-        }
-
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ReservationChanges.apply(state, image, request);

@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.MirachException;
@@ -12,11 +11,6 @@ import org.jspecify.annotations.NullMarked;
 public sealed interface KeyCommand extends MetaCommand {
     /** Fails with a MirachException to refuse. */
     MetaTransition change(MetaState state, ClusterImage image);
-
-    @Override
-    default int level() {
-        return ClusterLevel.DATA_KEYS;
-    }
 
     @Override
     default MetaTransition apply(MetaState state, ClusterImage image) {

@@ -10,7 +10,6 @@ import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.server.metadata.trust.Security;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +24,7 @@ import java.util.stream.Stream;
  * places in an audience, and codes. So the next owner of a name inherits nothing. It compares two
  * states, and knows no commands. Pure.
  */
-public final class Lapses {
+final class Lapses {
     private record Credential(String digest, Grant grant) {}
 
     private final ClusterImage before;
@@ -75,11 +74,6 @@ public final class Lapses {
         return between(from, done.next()).map(lapses -> lapses.end(done, forGood)).orElse(done);
     }
 
-    /** Below level 4: the commands that end, one by one, the holds and codes that have lapsed. */
-    public static List<MetaCommand> asCommands(MetaState from, MetaState to) {
-        return between(from, to).map(Lapses::commands).orElse(List.of());
-    }
-
     private MetaTransition end(MetaTransition done, boolean forGood) {
         Security left = forGood ? security.withRevokedKeysOf(trustBefore) : security;
         for (TrustCommand revocation : revocationsOfCodes()) {
@@ -89,19 +83,6 @@ public final class Lapses {
                 Evictions.applied(
                         done.next().with(left), used().map(this::remainder), before.version() + 1);
         return new MetaTransition(next, MetaReply.ok(next.version(), done.reply().id()));
-    }
-
-    private List<MetaCommand> commands() {
-        List<MetaCommand> commands = new ArrayList<>(revocationsOfCodes());
-        for (VolumeAccess access : used().toList()) {
-            access.gateways().stream()
-                    .filter(holder -> loses(access, holder))
-                    .forEach(
-                            holder ->
-                                    commands.add(
-                                            new AccessCommand.Revoke(access.volume(), holder, "")));
-        }
-        return commands;
     }
 
     private Stream<VolumeAccess> used() {

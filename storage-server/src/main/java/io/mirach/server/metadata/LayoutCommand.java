@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.GroupTable;
 import io.mirach.model.Layout;
 import io.mirach.model.Pool;
@@ -13,11 +12,6 @@ import java.util.Optional;
 
 /** Changes of pools, of how many groups and meta replicas there are, and of levelling. */
 public sealed interface LayoutCommand extends MetaCommand {
-    @Override
-    default int level() {
-        return ClusterLevel.POOLS;
-    }
-
     /**
      * Makes a pool, or changes it.
      *

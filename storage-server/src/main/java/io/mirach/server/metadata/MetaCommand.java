@@ -211,7 +211,9 @@ public sealed interface MetaCommand
      */
     MetaTransition apply(MetaState state, ClusterImage image);
 
-    /** The level that must be in force before a leader logs this. */
+    /**
+     * The level that must be in force before a leader logs this; 0 if every serving one will do.
+     */
     default int level() {
         return 0;
     }

@@ -13,11 +13,6 @@ import org.jspecify.annotations.NullMarked;
 /** Changes of moves, and of the groups and pools that go. */
 @NullMarked
 public sealed interface MoveCommand extends MetaCommand {
-    @Override
-    default int level() {
-        return ClusterLevel.MOVES;
-    }
-
     /** Reply: the move's id. */
     record BeginMove(
             VolumeId root,
@@ -64,7 +59,7 @@ public sealed interface MoveCommand extends MetaCommand {
         public int level() {
             return to.equals(Optional.of(SlotMove.Phase.CONFIRMING))
                     ? ClusterLevel.SAFE_DEFAULTS
-                    : ClusterLevel.MOVES;
+                    : 0;
         }
 
         @Override

@@ -2,7 +2,6 @@ package io.mirach.server.metadata;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.Gateway;
 import io.mirach.model.NodeDuty;
@@ -66,11 +65,6 @@ public sealed interface NodeCommand extends MetaCommand {
     /** The same, and its data dirs are at other Raft addresses. */
     record RelocateNode(StorageNode node) implements NodeCommand {
         @Override
-        public int level() {
-            return 1;
-        }
-
-        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return NodeChanges.relocate(state, image, node);
         }
@@ -119,11 +113,6 @@ public sealed interface NodeCommand extends MetaCommand {
 
     record AddGateway(Gateway gateway) implements NodeCommand {
         @Override
-        public int level() {
-            return gateway.nvmeUris().isEmpty() ? 0 : ClusterLevel.HOST_ORDERS;
-        }
-
-        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return MembershipChanges.add(state, image, gateway);
         }
@@ -132,11 +121,6 @@ public sealed interface NodeCommand extends MetaCommand {
     /** A gateway that holds no volume, and has no order to offer one, is forgotten. */
     record RemoveGateway(String name) implements NodeCommand {
         @Override
-        public int level() {
-            return 1;
-        }
-
-        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return MembershipChanges.removeGateway(state, image, name);
         }
@@ -144,11 +128,6 @@ public sealed interface NodeCommand extends MetaCommand {
 
     /** A gateway loses its volumes, its orders and its key, and is forgotten. */
     record EvictGateway(String name, String reason) implements NodeCommand {
-        @Override
-        public int level() {
-            return ClusterLevel.CHECKS_AT_APPLY;
-        }
-
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return Evictions.ofGateway(state, image, name, reason);

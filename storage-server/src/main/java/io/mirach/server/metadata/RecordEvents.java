@@ -1,17 +1,11 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.server.metadata.event.EventLog;
 import java.util.List;
 
 /** Adds to the event history. It leaves the cluster map and its version unchanged. */
 public record RecordEvents(List<EventLog.Change> changes, long nowMs) implements MetaCommand {
-    @Override
-    public int level() {
-        return ClusterLevel.EVENTS;
-    }
-
     @Override
     public MetaTransition apply(MetaState state, ClusterImage image) {
         EventLog log = state.events();

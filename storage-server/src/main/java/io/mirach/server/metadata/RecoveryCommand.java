@@ -10,11 +10,6 @@ import java.util.Optional;
 
 /** What follows a recovery of the meta group. */
 public sealed interface RecoveryCommand extends MetaCommand {
-    @Override
-    default int level() {
-        return MetaRebuild.LEVEL;
-    }
-
     /**
      * Brings the map up to what the placement groups hold of one volume. Parents come before their
      * clones. No change once the stock is taken.

@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Protection;
 import io.mirach.model.VolumeId;
 import java.util.List;
@@ -104,11 +103,6 @@ public sealed interface SnapshotCommand extends MetaCommand {
     record DeleteSnapshotDeferred(VolumeId volume, long snapshot, long atMs)
             implements SnapshotCommand {
         @Override
-        public int level() {
-            return 1;
-        }
-
-        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.withinQuota(
                     state,
@@ -154,11 +148,6 @@ public sealed interface SnapshotCommand extends MetaCommand {
      * confirmed.
      */
     record ConfirmDigest(VolumeId volume, long snapshot, String digest) implements SnapshotCommand {
-        @Override
-        public int level() {
-            return ClusterLevel.CHECKS_AT_APPLY;
-        }
-
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return SnapshotChanges.confirmDigest(state, image, this);

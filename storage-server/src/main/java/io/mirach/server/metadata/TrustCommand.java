@@ -19,11 +19,6 @@ import java.util.UUID;
 
 /** Changes of who has access. The map's version stays as it is. */
 public sealed interface TrustCommand extends MetaCommand {
-    @Override
-    default int level() {
-        return ClusterLevel.TRUST;
-    }
-
     /** The next state; fails with a MirachException to refuse. */
     Security change(Security before);
 
@@ -55,12 +50,7 @@ public sealed interface TrustCommand extends MetaCommand {
     record Secure(Security first) implements TrustCommand {
         @Override
         public int level() {
-            if (first.sealing().isPresent()) {
-                return ClusterLevel.SAFE_DEFAULTS;
-            }
-            return first.recoveryKey().isPresent()
-                    ? ClusterLevel.ENCRYPTED_DISKS
-                    : ClusterLevel.TRUST;
+            return first.sealing().isPresent() ? ClusterLevel.SAFE_DEFAULTS : 0;
         }
 
         @Override
@@ -99,11 +89,6 @@ public sealed interface TrustCommand extends MetaCommand {
     /** From now on new disks must be encrypted, and this key is to open them. */
     record SetRecoveryKey(String publicKey) implements TrustCommand {
         @Override
-        public int level() {
-            return ClusterLevel.ENCRYPTED_DISKS;
-        }
-
-        @Override
         public Security change(Security before) {
             return before.withRecoveryKey(RecoveryKey.parse(publicKey).pem());
         }
@@ -128,11 +113,6 @@ public sealed interface TrustCommand extends MetaCommand {
     }
 
     record Invite(String secretDigest, Invitation invitation) implements TrustCommand {
-        @Override
-        public int level() {
-            return invitation.grant().level();
-        }
-
         @Override
         public Security change(Security before) {
             return before.invite(secretDigest, invitation);
@@ -162,11 +142,6 @@ public sealed interface TrustCommand extends MetaCommand {
     }
 
     record AddToken(String digest, Grant grant, long nowMs) implements TrustCommand {
-        @Override
-        public int level() {
-            return grant.level();
-        }
-
         @Override
         public Security change(Security before) {
             return before.grant(digest, grant, false, nowMs);
@@ -201,11 +176,6 @@ public sealed interface TrustCommand extends MetaCommand {
     /** See {@link Security#enrol}. A gateway in the map keeps its name, also without a key. */
     record Enrol(String digest, String name, String project, long nowMs) implements TrustCommand {
         @Override
-        public int level() {
-            return ClusterLevel.PLATFORMS;
-        }
-
-        @Override
         public Security change(Security before) {
             return before.enrol(digest, name, project, nowMs);
         }
@@ -238,11 +208,6 @@ public sealed interface TrustCommand extends MetaCommand {
     /** See {@link Security#renew}. */
     record Renew(String digest, long nowMs) implements TrustCommand {
         @Override
-        public int level() {
-            return ClusterLevel.PLATFORMS;
-        }
-
-        @Override
         public Security change(Security before) {
             return before.renew(digest, nowMs);
         }
@@ -259,7 +224,7 @@ public sealed interface TrustCommand extends MetaCommand {
         public int level() {
             return sso.clientSecret().filter(SealingKey::isSealed).isPresent()
                     ? ClusterLevel.SAFE_DEFAULTS
-                    : ClusterLevel.SSO;
+                    : 0;
         }
 
         @Override
@@ -275,11 +240,6 @@ public sealed interface TrustCommand extends MetaCommand {
 
     record RemoveSso() implements TrustCommand {
         @Override
-        public int level() {
-            return ClusterLevel.SSO;
-        }
-
-        @Override
         public Security change(Security before) {
             return before.withSso(Optional.empty());
         }
@@ -292,11 +252,6 @@ public sealed interface TrustCommand extends MetaCommand {
      */
     record SsoLogin(UUID settings, String digest, Grant grant, String subject, long nowMs)
             implements TrustCommand {
-        @Override
-        public int level() {
-            return ClusterLevel.SSO;
-        }
-
         @Override
         public Security change(Security before) {
             return before.logIn(settings, digest, grant, nowMs);
@@ -333,12 +288,7 @@ public sealed interface TrustCommand extends MetaCommand {
     record Rotate(Authority authority) implements TrustCommand {
         @Override
         public int level() {
-            if (SealingKey.isSealed(authority.privateKey())) {
-                return ClusterLevel.SAFE_DEFAULTS;
-            }
-            return authority.lineage().isPresent()
-                    ? ClusterLevel.CHECKS_AT_APPLY
-                    : ClusterLevel.TRUST;
+            return SealingKey.isSealed(authority.privateKey()) ? ClusterLevel.SAFE_DEFAULTS : 0;
         }
 
         @Override

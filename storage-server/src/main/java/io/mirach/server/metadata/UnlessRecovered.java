@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -30,7 +29,7 @@ public record UnlessRecovered(List<UUID> raftGroups, MetaCommand change) impleme
 
     @Override
     public int level() {
-        return Math.max(ClusterLevel.RECOVERY_GUARD, change.level());
+        return change.level();
     }
 
     @Override
@@ -41,7 +40,7 @@ public record UnlessRecovered(List<UUID> raftGroups, MetaCommand change) impleme
     }
 
     /** Empty if this map still has all of the Raft groups. */
-    public Optional<MetaReply> refusal(ClusterImage image) {
+    Optional<MetaReply> refusal(ClusterImage image) {
         Set<UUID> replaced = new HashSet<>(raftGroups);
         image.placementGroups().values().forEach(group -> replaced.remove(group.raftGroupId()));
         return replaced.isEmpty()

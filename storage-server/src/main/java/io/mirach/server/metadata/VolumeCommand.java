@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.LayerId;
 import io.mirach.model.OptionsReader;
@@ -14,7 +13,6 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
-import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +38,7 @@ public sealed interface VolumeCommand extends MetaCommand {
 
         @Override
         public int level() {
-            return Math.max(options.level(), limits.isPresent() ? ClusterLevel.PLATFORMS : 0);
+            return options.level();
         }
 
         @Override
@@ -51,19 +49,10 @@ public sealed interface VolumeCommand extends MetaCommand {
 
     /** Changes some of a volume's plain settings. */
     record SetOptions(VolumeId volume, VolumeOptions.Change change) implements VolumeCommand {
-        /** The command to log at that level: an older one, if it is needed and says the same. */
-        public VolumeCommand at(ClusterLevel level) {
-            if (level.inForce() >= level() || change.level() > 0) {
-                return this;
-            }
-            return change.find(VolumeOption.STRICT_READS)
-                    .<VolumeCommand>map(strict -> new SetStrictReads(volume, strict))
-                    .orElse(this);
-        }
 
         @Override
         public int level() {
-            return Math.max(ClusterLevel.VOLUME_OPTIONS, change.level());
+            return change.level();
         }
 
         @Override
@@ -73,7 +62,7 @@ public sealed interface VolumeCommand extends MetaCommand {
         }
     }
 
-    /** Logged in place of {@link SetOptions} below level 5. */
+    /** What leaders below level 5 logged in place of {@link SetOptions}. */
     record SetStrictReads(VolumeId volume, boolean strictReads) implements VolumeCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
@@ -101,13 +90,6 @@ public sealed interface VolumeCommand extends MetaCommand {
     record SetSchedule(VolumeId volume, Optional<SnapshotSchedule> schedule)
             implements VolumeCommand {
         @Override
-        public int level() {
-            return schedule.flatMap(SnapshotSchedule::grace).isPresent()
-                    ? ClusterLevel.POLICIES
-                    : 0;
-        }
-
-        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return VolumeChanges.setSchedule(state, image, this);
         }
@@ -115,16 +97,6 @@ public sealed interface VolumeCommand extends MetaCommand {
 
     /** Changes what a project may have; makes it, if there is none. */
     record SetProject(String name, Project.QuotaChange change) implements VolumeCommand {
-        @Override
-        public int level() {
-            if (change.maxBytesInPools().isPresent()) {
-                return ClusterLevel.POOLS;
-            }
-            return change.maxTrashBytes().isPresent() || change.maxLockMs().isPresent()
-                    ? ClusterLevel.CHECKS_AT_APPLY
-                    : 0;
-        }
-
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.set(state, image, this, Project.Quota.NONE, Optional.empty());
@@ -138,11 +110,6 @@ public sealed interface VolumeCommand extends MetaCommand {
      */
     record SetProjectLimits(String name, Project.QuotaChange change, Project.Quota defaults)
             implements VolumeCommand {
-        @Override
-        public int level() {
-            return ClusterLevel.CHECKS_AT_APPLY;
-        }
-
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.set(
@@ -211,11 +178,6 @@ public sealed interface VolumeCommand extends MetaCommand {
     record TrashVolumeDeferred(VolumeId volume, boolean withSnapshots, long atMs, long keepMs)
             implements VolumeCommand {
         @Override
-        public int level() {
-            return 1;
-        }
-
-        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.withinQuota(
                     state,
@@ -231,11 +193,6 @@ public sealed interface VolumeCommand extends MetaCommand {
     record TrashVolumeKeepingSnapshots(VolumeId volume, long atMs, long keepMs)
             implements VolumeCommand {
         @Override
-        public int level() {
-            return ClusterLevel.PLATFORMS;
-        }
-
-        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.withinQuota(
                     state, TrashChanges.trashKeepingSnapshots(state, image, this));
@@ -244,11 +201,6 @@ public sealed interface VolumeCommand extends MetaCommand {
 
     /** Refused while it is in use: NBD clients that connect anew ask for the name. */
     record RenameVolume(VolumeId volume, String name) implements VolumeCommand {
-        @Override
-        public int level() {
-            return 1;
-        }
-
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return VolumeChanges.rename(state, image, this);
@@ -295,7 +247,8 @@ public sealed interface VolumeCommand extends MetaCommand {
      * Makes a volume that begins as a snapshot of another one. Reply: the volume's id.
      *
      * @param sizeBytes no less than the snapshot's
-     * @param dropSnapshot whether the snapshot was only taken for this, and goes with the clone
+     * @param dropSnapshot whether the snapshot was only taken for this, and goes with the clone;
+     *     only in entries from below level 4
      */
     record CloneVolume(
             VolumeId parent,
@@ -306,11 +259,6 @@ public sealed interface VolumeCommand extends MetaCommand {
             long createdAtMs,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CloneSettings> settings)
             implements VolumeCommand {
-
-        @Override
-        public int level() {
-            return settings.isPresent() ? ClusterLevel.PLATFORMS : 0;
-        }
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
@@ -338,17 +286,12 @@ public sealed interface VolumeCommand extends MetaCommand {
          * The snapshots that hold all that was written before the request.
          *
          * @param from the lowest id
-         * @param whileHead only as long as this is the head, since it was found empty
+         * @param whileHead only as long as this is the head; only in entries of level 4
          */
         public record Recent(long from, Optional<LayerId> whileHead) {
             boolean includes(Snapshot snapshot, LayerId head) {
                 return snapshot.id() >= from && whileHead.orElse(head).equals(head);
             }
-        }
-
-        @Override
-        public int level() {
-            return ClusterLevel.CHECKS_AT_APPLY;
         }
 
         @Override

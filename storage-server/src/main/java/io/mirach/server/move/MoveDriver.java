@@ -3,7 +3,6 @@ package io.mirach.server.move;
 import static java.util.Objects.requireNonNull;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -118,9 +117,6 @@ public final class MoveDriver {
      * there is anything to do.
      */
     public boolean plan(MetaState state, ClusterSight sight) {
-        if (state.level().inForce() < ClusterLevel.MOVES) {
-            return false;
-        }
         ClusterImage image = state.image().orElseThrow();
         long now = Scheduler.nanoTime();
         notes.forgetOld(state.moves());

@@ -186,7 +186,6 @@ public final class ClusterMember implements AutoCloseable {
                         config.name(),
                         heartbeats::leaderHttpAddress,
                         () -> heartbeats.lastAnswer().map(HeartbeatReply::leaderHttpAddress),
-                        identity::level,
                         security.credentials(),
                         threads.forwarding);
         opened.push(

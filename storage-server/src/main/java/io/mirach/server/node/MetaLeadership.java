@@ -201,7 +201,7 @@ final class MetaLeadership implements Outlook {
     /** What is seen of the other nodes. */
     @Override
     public ClusterSight sight(ClusterImage image) {
-        return observations.sight(image, replaceAfterMs, clock.millis(), level.getAsInt());
+        return observations.sight(image, replaceAfterMs, clock.millis());
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.mirach.server.placement;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proofs;
@@ -67,7 +66,6 @@ public record ClusterSight(
             boolean low,
             String fileSystem,
             String deviceClass) {
-        private static final int GIVEN_UP_AT_PERCENT = 90;
 
         /** The part of it that new data may be planned for, if its groups store so much. */
         public double free(long liveBytes) {
@@ -75,20 +73,6 @@ public record ClusterSight(
             return low
                     ? 0
                     : FreeSpace.MAX_LIVE_PERCENT / 100.0 - taken / Math.max(1, capacityBytes);
-        }
-
-        boolean takes(long bytes) {
-            return ample && staysBelow(FreeSpace.MAX_LIVE_PERCENT, bytes);
-        }
-
-        /** Whether a replica that is on its way here is given up. Older nodes stop it at 90 %. */
-        public boolean isOverfull(int level) {
-            return low || (level < ClusterLevel.WRITES_WAIT && !staysBelow(GIVEN_UP_AT_PERCENT, 0));
-        }
-
-        private boolean staysBelow(int percent, long moreBytes) {
-            return 100.0 * (capacityBytes - availableBytes + moreBytes)
-                    < (double) percent * capacityBytes;
         }
     }
 

@@ -115,7 +115,7 @@ final class Departure {
                 return true;
             }
         }
-        return !load.sight.disks().atLevel4() && node.dataDir(from.dataDir()).isPresent();
+        return false;
     }
 
     boolean fits(Dir to) {

@@ -1,6 +1,5 @@
 package io.mirach.server.placement;
 
-import io.mirach.model.ClusterLevel;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -10,11 +9,10 @@ import java.util.UUID;
  *
  * @param out the data dirs that their nodes do not serve
  * @param lost those of them that have failed, or have stayed out for too long
- * @param maxReplicas of placement groups, by node; none from older releases
+ * @param maxReplicas of placement groups, by node
  * @param leastBytes by Raft group: what a copy needs, after one was cancelled for lack of space
  * @param liveBytes by Raft group: what it stores, once that is counted
  * @param stalled the replicas whose backfills have broken off
- * @param level of the cluster
  * @param isFilling the live bytes change too fast to level replicas or leaders by them
  */
 public record DiskSight(
@@ -24,18 +22,9 @@ public record DiskSight(
         Map<UUID, Long> leastBytes,
         Map<UUID, Long> liveBytes,
         Set<ClusterSight.Held> stalled,
-        int level,
         boolean isFilling) {
     public static final DiskSight NONE =
-            new DiskSight(
-                    Set.of(),
-                    Set.of(),
-                    Map.of(),
-                    Map.of(),
-                    Map.of(),
-                    Set.of(),
-                    ClusterLevel.TRUST,
-                    false);
+            new DiskSight(Set.of(), Set.of(), Map.of(), Map.of(), Map.of(), Set.of(), false);
 
     public DiskSight {
         out = Set.copyOf(out);
@@ -44,18 +33,5 @@ public record DiskSight(
         leastBytes = Map.copyOf(leastBytes);
         liveBytes = Map.copyOf(liveBytes);
         stalled = Set.copyOf(stalled);
-    }
-
-    /**
-     * Whether all nodes count live bytes, can hold two replicas of a group, and receive a copy on
-     * each disk.
-     */
-    public boolean atLevel4() {
-        return level >= ClusterLevel.CHECKS_AT_APPLY;
-    }
-
-    /** Whether copies wait for the cleaner on all nodes, so that garbage counts as free space. */
-    boolean copiesWait() {
-        return level >= ClusterLevel.WRITES_WAIT;
     }
 }

@@ -196,7 +196,7 @@ final class Load {
         for (Weighed group : placementGroups) {
             UUID id = group.seen.group().raftGroupId();
             Long bytes = sight.disks().liveBytes().get(id);
-            group.counted = bytes != null || !sight.disks().atLevel4();
+            group.counted = bytes != null;
             group.bytes = bytes != null ? bytes : group.seen.isNew() ? 0 : estimate(group, members);
             group.space = Math.max(group.bytes, sight.disks().leastBytes().getOrDefault(id, 0L));
         }
@@ -207,10 +207,6 @@ final class Load {
                                         group -> group.seen.pool().deviceClass(),
                                         Collectors.averagingLong(group -> group.bytes)));
         for (Weighed group : placementGroups) {
-            if (!sight.disks().atLevel4()) {
-                // Older nodes count nothing, and estimates change with each move.
-                group.bytes = 0;
-            }
             long least =
                     Math.max(EMPTY_BYTES, (long) (means.get(group.seen.pool().deviceClass()) / 4));
             group.weight = Math.max(group.bytes, least);
@@ -264,9 +260,7 @@ final class Load {
     }
 
     boolean takesNewGroups(Dir dir) {
-        return sight.disks().copiesWait()
-                ? !dir.room.low() && dir.fill(0) < PLACED_FILL
-                : dir.room.takes(0);
+        return !dir.room.low() && dir.fill(0) < PLACED_FILL;
     }
 
     /**
@@ -274,12 +268,9 @@ final class Load {
      */
     boolean hasSpace(Dir dir, Weighed group, boolean mustLeave) {
         if (group.seen.isMeta()) {
-            return sight.disks().copiesWait() ? !dir.room.low() : dir.room.ample();
+            return !dir.room.low();
         }
         long bytes = group.space + dir.fileSystem.bytesOnTheirWay;
-        if (!sight.disks().copiesWait()) {
-            return dir.room.takes(bytes);
-        }
         long capacity = dir.room.capacityBytes();
         long reserve = FreeSpace.leastReserveBytes(capacity);
         // What a cancelled copy took for garbage may be files that stay, such as quarantined logs.

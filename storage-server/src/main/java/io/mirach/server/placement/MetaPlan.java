@@ -43,8 +43,7 @@ final class MetaPlan {
     /** Whether it is about to drop members, which then need no other place. */
     static boolean shrinks(Load load) {
         List<StorageNode> staying = staying(load);
-        return load.sight.disks().atLevel4()
-                && staying.size() >= SMALL
+        return staying.size() >= SMALL
                 && load.metaRules.size(staying, load.sight.away())
                         < load.image.metaReplicas().replicas().size();
     }

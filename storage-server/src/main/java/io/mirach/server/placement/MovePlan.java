@@ -24,7 +24,6 @@ import java.util.function.Predicate;
  * to a disk, whose copies would only wait for one another. Pure.
  */
 final class MovePlan {
-    private static final UUID ANY_DIR = new UUID(0, 0);
 
     private final ClusterImage image;
     private final ClusterSight sight;
@@ -57,7 +56,7 @@ final class MovePlan {
                     group.seen.known().map(view -> view.members().learners()).orElse(Set.of());
             for (Replica member : group.seen.replicaSet().replicas()) {
                 if (!group.seen.isMeta() && learners.contains(member.dataDir())) {
-                    rebuilding.add(receiver(member));
+                    rebuilding.add(member);
                 }
             }
         }
@@ -159,8 +158,8 @@ final class MovePlan {
     private boolean givesWay(GroupInSight group, ReplicaMove move) {
         if (move.reason() == Reason.REBALANCE && reasonToLeave(move.from()).isEmpty()) {
             return lacksAnother(group, move.from())
-                    || busy.contains(receiver(move.to()))
-                    || rebuilding.contains(receiver(move.to()))
+                    || busy.contains(move.to())
+                    || rebuilding.contains(move.to())
                     || Layout.of(image).levelling() == Layout.Levelling.STOPPED;
         }
         return WithinDomain.includes(image, group, move.from(), move.to())
@@ -193,9 +192,7 @@ final class MovePlan {
 
     private boolean isOverfull(GroupInSight group, Replica replica) {
         ClusterSight.Room room = sight.rooms().get(replica.dataDir());
-        return group.group().placementGroup().isPresent()
-                && room != null
-                && room.isOverfull(sight.disks().level());
+        return group.group().placementGroup().isPresent() && room != null && room.low();
     }
 
     private static Optional<Step> cancel(GroupInSight group, ReplicaMove move) {
@@ -264,10 +261,9 @@ final class MovePlan {
 
     /** Rebalancing would wait for such a voter forever. */
     private boolean isStalled(GroupInSight group, UUID dir) {
-        return sight.disks().copiesWait()
-                && sight.disks()
-                        .stalled()
-                        .contains(new ClusterSight.Held(dir, group.group().raftGroupId()));
+        return sight.disks()
+                .stalled()
+                .contains(new ClusterSight.Held(dir, group.group().raftGroupId()));
     }
 
     private Optional<Reason> reasonToLeave(Replica replica) {
@@ -322,7 +318,7 @@ final class MovePlan {
     private void leave(Leaving leaving) {
         Departure replica = Departure.forced(load, leaving.group(), leaving.replica());
         Predicate<Dir> possible = withoutWaiting(replica);
-        replica.best(possible.and(to -> !busy.contains(receiver(to.place))))
+        replica.best(possible.and(to -> !busy.contains(to.place)))
                 .filter(
                         to ->
                                 leaving.reason() != Reason.DRAIN
@@ -359,7 +355,7 @@ final class MovePlan {
     }
 
     private boolean isIdle(Replica place) {
-        return !engaged.contains(receiver(place)) && !rebuilding.contains(receiver(place));
+        return !engaged.contains(place) && !rebuilding.contains(place);
     }
 
     private void begin(Weighed group, ReplicaMove move) {
@@ -371,15 +367,10 @@ final class MovePlan {
     }
 
     private void engage(ReplicaMove move) {
-        engaged.add(receiver(move.from()));
-        engaged.add(receiver(move.to()));
+        engaged.add(move.from());
+        engaged.add(move.to());
         if (move.reason() != Reason.REBALANCE) {
-            busy.add(receiver(move.to()));
+            busy.add(move.to());
         }
-    }
-
-    /** What takes one copy at a time. */
-    private Replica receiver(Replica to) {
-        return sight.disks().atLevel4() ? to : new Replica(to.node(), ANY_DIR);
     }
 }

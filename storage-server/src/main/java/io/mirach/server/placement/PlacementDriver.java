@@ -48,10 +48,8 @@ public final class PlacementDriver {
         steps.addAll(RecoveryPlan.steps(image, sight));
         List<GroupInSight> groups = GroupInSight.every(image, sight);
         Load load = new Load(image, sight, groups);
-        if (sight.disks().atLevel4()) {
-            MetaPlan.next(load).ifPresent(steps::add);
-            GrowthPlan.next(load).ifPresent(steps::add);
-        }
+        MetaPlan.next(load).ifPresent(steps::add);
+        GrowthPlan.next(load).ifPresent(steps::add);
         steps.addAll(new MovePlan(load).steps());
         steps.addAll(MemberPlan.steps(image, sight, groups));
         LeaderPlan.next(image, sight, groups)

@@ -2,7 +2,6 @@ package io.mirach.server.placement;
 
 import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.GroupTable;
 import io.mirach.model.NodeTable;
 import io.mirach.model.Pool;
@@ -97,7 +96,6 @@ public final class ReplicaPlacement {
                                 Map.of(),
                                 Map.of(),
                                 Set.of(),
-                                ClusterLevel.CHECKS_AT_APPLY,
                                 false),
                         0);
         Load load = new Load(image, sight, GroupInSight.every(image, sight));

@@ -249,12 +249,7 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
 
     /** Completes a step, unless a recovery has replaced a Raft group that got its orders. */
     private CompletableFuture<Void> logDone(List<UUID> raftGroups, MetaCommand done) {
-        UnlessRecovered guarded = new UnlessRecovered(raftGroups, done);
-        if (guarded.level() <= meta.state().level().inForce()) {
-            return log(guarded);
-        }
-        guarded.refusal(image.get()).ifPresent(MetaReply::orThrow);
-        return log(done);
+        return log(new UnlessRecovered(raftGroups, done));
     }
 
     private CompletableFuture<Void> log(MetaCommand command) {

@@ -88,8 +88,7 @@ public final class Certificates {
 
     /**
      * As {@link #newAuthority}. While an older CA vouches for {@code old}, the new one keeps its
-     * name: see {@link #namesakes}. Needs level 4, since older releases renew a certificate only
-     * for a CA of another name.
+     * name: see {@link #namesakes}.
      */
     public static Authority nextAuthority(UUID clusterId, Authority old, Instant now) {
         return isImported(old) || shown(old, now).isEmpty()
@@ -145,7 +144,7 @@ public final class Certificates {
         return authority.chain().equals(authority.certificates());
     }
 
-    /** The next CA with one more step of the {@link Lineage}. Needs level 4. */
+    /** The next CA with one more step of the {@link Lineage}. */
     public static Authority succeeding(UUID clusterId, Authority old, Authority next) {
         List<String> steps = new ArrayList<>(old.lineage().orElse(List.of()));
         if (!keyOf(old).equals(keyOf(next))) {

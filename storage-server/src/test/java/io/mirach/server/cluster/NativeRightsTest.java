@@ -9,9 +9,11 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Attachment;
+import io.mirach.model.Audience;
 import io.mirach.model.ChapSecret;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
+import io.mirach.model.Export;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
 import io.mirach.model.VolumeId;
@@ -34,6 +36,7 @@ import io.mirach.protocol.cluster.TakeOver;
 import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
+import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.AllOf;
 import io.mirach.server.metadata.CheckedOrder;
 import io.mirach.server.metadata.DirectMetaLog;
@@ -64,7 +67,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the meta leader logs and notes of native requests, at level 3. */
+/** What the meta leader logs and notes of native requests. */
 class NativeRightsTest {
     private static final VolumeId VM = new VolumeId(1);
     private static final Grant GRANT = grantOf(Role.GATEWAY, "hv", List.of(), List.of(), 0);
@@ -74,7 +77,8 @@ class NativeRightsTest {
     private final NodeConnections connections =
             new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
     private final DirectMetaLog log =
-            new DirectMetaLog(MetaFixtures.secured(ClusterLevel.TRUST, false), this::reached);
+            new DirectMetaLog(
+                    MetaFixtures.secured(ClusterLevel.OLDEST_SERVING, false), this::reached);
     private final ClusterMap map = new ClusterMap(log.state().image().orElseThrow(), loops.next());
     private final MetaGroup meta =
             new MetaGroup(
@@ -208,8 +212,7 @@ class NativeRightsTest {
     }
 
     @Test
-    void aGatewayThatKnowsNoSecretsTakesNothingOverAtTheirLevel() {
-        meta.reached(MetaFixtures.secured(ClusterLevel.HOST_SECRETS, false), 0);
+    void aGatewayThatKnowsNoSecretsTakesNothingOver() {
         assertThat(ask(GATEWAY, Opcode.TAKE_OVER, takeOverAs("hv"))).isEqualTo(ErrorCode.CONFLICT);
         assertThat(log.logged).isEmpty();
     }
@@ -257,7 +260,26 @@ class NativeRightsTest {
     }
 
     @Test
-    void aRevokedGatewayLosesItsVolumesByCommandsOfThatLevel() {
+    void anExportWithAllowedClientsTakesAKey() {
+        var export =
+                new Export(
+                        VM,
+                        "hv",
+                        Attachment.Mode.READ_WRITE,
+                        0,
+                        Optional.of(new Audience(Optional.empty(), List.of("client"))),
+                        Optional.empty());
+        var order = new AccessCommand.SetExport(export, false, 0, List.of());
+
+        for (MetaCommand change : List.of(order, new AccessCommand.SetExportKeepingMode(order))) {
+            assertThat(ask(Caller.anyone("10.0.0.9"), Opcode.META_CHANGE, change))
+                    .isEqualTo(ErrorCode.FORBIDDEN);
+        }
+        assertThat(log.logged).isEmpty();
+    }
+
+    @Test
+    void aRevokedGatewayLosesItsVolumes() {
         log.log(MetaFixtures.attach(1, "hv", "proof")).orThrow();
 
         meta.order(Caller.local("root", ""), "revoke", new TrustCommand.Revoke("gateway", "hv"), 1)
@@ -265,7 +287,7 @@ class NativeRightsTest {
                 .orThrow();
 
         assertThat(map.image().accessTo(VM).held()).isEmpty();
-        assertThat(log.state().security().orElseThrow().revoked()).isEmpty();
+        assertThat(log.state().security().orElseThrow().revoked()).containsOnlyKeys("key");
     }
 
     @Test

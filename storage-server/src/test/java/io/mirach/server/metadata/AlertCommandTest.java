@@ -33,7 +33,7 @@ class AlertCommandTest {
 
     /** Through the log's format, and into the store's. */
     private ErrorCode log(AlertCommand command) {
-        assertThat(command.level()).isEqualTo(6);
+        assertThat(command.level()).isZero();
         assertThat(command.described() + command).doesNotContain("secret");
         ByteBuf entry = MetaCommandCodec.encodeNew(command);
         MetaTransition done = MetaTransition.apply(state, MetaCommandCodec.decode(entry));

@@ -17,7 +17,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Which records orders make at level 4, which of them stay, and who reads them. */
+/** Which records orders make, which of them stay, and who reads them. */
 class AuditLogTest {
     private static final int KEPT = 100;
     private static final VolumeId FIRST = new VolumeId(1);
@@ -168,7 +168,7 @@ class AuditLogTest {
         refuse(tenant("old", "red"), ++nowMs);
         // As before an upgrade.
         apply(
-                AuditCommand.Ordered.by(
+                MetaFixtures.ordered(
                         ROOT, "DELETE", new VolumeCommand.RemoveProject("red"), ++nowMs));
         apply(project("red"));
         refuse(tenant("late", "red"), 1);

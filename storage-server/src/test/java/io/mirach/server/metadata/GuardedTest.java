@@ -10,14 +10,11 @@ import io.mirach.model.Protection;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.placement.Upkeep;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class GuardedTest {
     private static final long VOLUME_BYTES = 1 << 30;
@@ -44,15 +41,11 @@ class GuardedTest {
     }
 
     private ErrorCode request(MetaCommand request) {
-        try {
-            MetaCommand entry = Guarded.ifNeeded(request, site.state);
-            assertThat(entry.level()).isLessThanOrEqualTo(site.state.level().inForce());
-            ErrorCode code = site.log(entry).code();
-            site.settle();
-            return code;
-        } catch (MirachException refusal) {
-            return refusal.code();
-        }
+        MetaCommand entry = Guarded.ifNeeded(request, site.state);
+        assertThat(entry.level()).isLessThanOrEqualTo(site.state.level().inForce());
+        ErrorCode code = site.log(entry).code();
+        site.settle();
+        return code;
     }
 
     private long base() {
@@ -81,10 +74,9 @@ class GuardedTest {
         return id;
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {5, 6})
-    void aRecoveryKeepsTheSnapshotsOfARunningBackup(int level) {
-        start(level);
+    @Test
+    void aRecoveryKeepsTheSnapshotsOfARunningBackup() {
+        start(6);
         site.begin(schedule);
         List<Long> both = site.snapshots(db);
 
@@ -121,10 +113,9 @@ class GuardedTest {
         assertThat(site.snapshots(db)).isEqualTo(kept);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {5, 6})
-    void aProtectedSnapshotOfABackupCountsAgainstTheQuota(int level) {
-        start(level);
+    @Test
+    void aProtectedSnapshotOfABackupCountsAgainstTheQuota() {
+        start(6);
         long first = base();
         site.begin(schedule);
         assertThat(request(protection(first, true))).isEqualTo(ErrorCode.OK);
@@ -151,10 +142,9 @@ class GuardedTest {
         assertThat(request(cloneOfBase("b"))).isEqualTo(ErrorCode.OVER_QUOTA);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {5, 6})
-    void aClonedSnapshotOfABackupCountsAsTrashAtOnce(int level) {
-        start(level);
+    @Test
+    void aClonedSnapshotOfABackupCountsAsTrashAtOnce() {
+        start(6);
         VolumeId other = site.create("other");
 
         assertThat(request(cloneOfBase("a"))).isEqualTo(ErrorCode.OK);

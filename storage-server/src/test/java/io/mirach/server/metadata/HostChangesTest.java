@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ChapSecret;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
@@ -218,7 +217,7 @@ class HostChangesTest {
     }
 
     @Test
-    void olderReleasesSeeNoFieldOfIt() {
+    void recordsWithoutHostsKeepTheirBytes() {
         succeed(MetaFixtures.attach(1, "a", "proof"));
 
         assertThat(
@@ -226,8 +225,6 @@ class HostChangesTest {
                                 .valueToTree(List.of(access(), MetaFixtures.gateway("a")))
                                 .toString())
                 .doesNotContain("hosts", "nqn", "nvme");
-        assertThat(new NodeCommand.AddGateway(MetaFixtures.nvmeGateway("a")).level())
-                .isEqualTo(ClusterLevel.HOST_ORDERS);
     }
 
     private static MetaCommand orderWith(HostSecrets secrets) {

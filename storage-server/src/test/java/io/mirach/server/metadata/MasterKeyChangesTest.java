@@ -46,7 +46,7 @@ class MasterKeyChangesTest {
     private static final WrappedKey SAMPLE = new WrappedKey(KEY, "vault:v1:sample", "0".repeat(64));
     private static final long WEEK_MS = Duration.ofDays(7).toMillis();
 
-    private MetaState state = MetaFixtures.secured(ClusterLevel.DATA_KEYS, true);
+    private MetaState state = MetaFixtures.secured(ClusterLevel.OLDEST_SERVING, true);
 
     @BeforeEach
     void prepareTwoProjects() {
@@ -257,7 +257,7 @@ class MasterKeyChangesTest {
     void aRecoveryBringsBackWhatItHadForgottenWithTheKeyDisabled(int remembered) {
         Optional<VolumeKey> key = dataKey();
         if (remembered == 0) {
-            state = MetaFixtures.secured(ClusterLevel.DATA_KEYS, true);
+            state = MetaFixtures.secured(ClusterLevel.OLDEST_SERVING, true);
         } else if (remembered == 2) {
             encrypt();
         }
@@ -329,7 +329,7 @@ class MasterKeyChangesTest {
 
     @Test
     void aFoundKeyRejoinsAProjectOfItsName() {
-        state = MetaFixtures.secured(ClusterLevel.DATA_KEYS, true);
+        state = MetaFixtures.secured(ClusterLevel.OLDEST_SERVING, true);
         accept(
                 new VolumeCommand.SetProjectLimits(
                         "bank",

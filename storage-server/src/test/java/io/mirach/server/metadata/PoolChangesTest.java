@@ -3,7 +3,6 @@ package io.mirach.server.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
 import io.mirach.model.Project;
@@ -124,10 +123,9 @@ class PoolChangesTest {
     }
 
     @Test
-    void aLimitNeedsItsPoolAndItsLevelAndLeavesNoTrace() throws Exception {
+    void aLimitNeedsItsPoolAndLeavesNoTrace() throws Exception {
         assertThat(site.log(limit("web", "fats", 1)).code()).isEqualTo(ErrorCode.NO_SUCH_POOL);
         assertThat(site.log(limit("web", "fast", -2)).code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
-        assertThat(limit("web", "fast", 1).level()).isEqualTo(ClusterLevel.POOLS);
         done(limit("web", "fast", 1));
         done(limit("web", "fast", -1));
         assertThat(Json.mapper().writeValueAsString(site.image().project("web")))

@@ -190,16 +190,11 @@ class ProjectChangesTest {
     }
 
     @Test
-    void lowerLevelsSeeNothingOfTheLimitsOnTrashAndLocks() throws Exception {
+    void aQuotaWithoutLimitsOnTrashAndLocksKeepsItsBytes() throws Exception {
         MetaCommand old = quota(Optional.of(GIB), Optional.empty());
         assertThat(logged(old)).isEqualTo(old);
-        assertThat(old.level()).isZero();
         assertThat(old.described() + Json.mapper().writeValueAsString(image().project("web")))
                 .doesNotContain("Trash", "Lock");
-        Project.QuotaChange locks =
-                Json.mapper().readValue("{\"maxLockMs\": 1}", Project.QuotaChange.class);
-        assertThat(new VolumeCommand.SetProject("web", locks).level())
-                .isEqualTo(ClusterLevel.CHECKS_AT_APPLY);
     }
 
     @Test

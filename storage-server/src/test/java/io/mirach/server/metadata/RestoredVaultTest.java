@@ -89,7 +89,7 @@ class RestoredVaultTest {
 
     @BeforeEach
     void encryptUnderTwoVersions() {
-        MetaState first = MetaFixtures.secured(ClusterLevel.DATA_KEYS, true);
+        MetaState first = MetaFixtures.secured(ClusterLevel.OLDEST_SERVING, true);
         MetaGroup meta = new MetaGroup(() -> Optional.of(log), null);
         ClusterMap map = new ClusterMap(first.image().orElseThrow(), timer);
         meta.reached(first, 0);

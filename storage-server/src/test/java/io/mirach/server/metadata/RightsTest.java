@@ -16,7 +16,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.model.Attachment;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -412,7 +411,6 @@ class RightsTest {
 
         Grant given = cluster.trust().ofGateway("hv").orElseThrow();
         assertThat(given.withProjects(given.projects()).runsBackups()).isTrue();
-        assertThat(given.level()).isEqualTo(ClusterLevel.BACKUPS);
         assertThat(codeOf(platform("red"), export(VM, "hv"))).isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
         assertThat(codeOf(worker, attach(VM, worker))).isEqualTo(ErrorCode.OK);
     }

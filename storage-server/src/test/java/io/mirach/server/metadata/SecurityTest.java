@@ -129,7 +129,7 @@ class SecurityTest {
 
         assertThat(
                         apply(
-                                AuditCommand.Ordered.by(
+                                MetaFixtures.ordered(
                                         tenant, "POST /v1/volumes", MetaFixtures.create("vm"), 7)))
                 .isEqualTo(ErrorCode.FORBIDDEN);
 
@@ -163,8 +163,7 @@ class SecurityTest {
             assertThat(
                             apply(
                                     new AuditCommand.Ordered(
-                                            AuditCommand.Ordered.by(ROOT, "order", command, 1)
-                                                    .event(),
+                                            MetaFixtures.ordered(ROOT, "order", command, 1).event(),
                                             3,
                                             command)))
                     .isEqualTo(ErrorCode.OK);
@@ -257,19 +256,9 @@ class SecurityTest {
     }
 
     @Test
-    void olderReleasesGetNothingOfPlatforms() throws JsonProcessingException {
-        Grant platform = GrantRequest.of(Role.PLATFORM, "cinder", "red").grantAt(0);
-        assertThat(
-                        List.<MetaCommand>of(
-                                new TrustCommand.AddToken(KEY, platform, 0),
-                                Tenancy.invite("code", platform),
-                                Tenancy.invite("code", Grant.forOrdersOf("red", "hv")),
-                                new TrustCommand.Enrol(KEY, "hv", "red", 0),
-                                new TrustCommand.Renew(KEY, 0)))
-                .allMatch(command -> command.level() == 4);
+    void aGrantOfAUserKeepsItsBytes() throws JsonProcessingException {
 
         Grant older = GrantRequest.of(Role.VIEWER, "vic").grantAt(0);
-        assertThat(new TrustCommand.AddToken(KEY, older, 0).level()).isEqualTo(3);
         assertThat(Json.mapper().readTree(Json.mapper().writeValueAsString(older)).fieldNames())
                 .toIterable()
                 .containsExactlyInAnyOrder("role", "name", "projects", "hosts", "expiresAtMs");

@@ -5,7 +5,6 @@ import static io.mirach.server.metadata.Tenancy.grant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
@@ -97,14 +96,8 @@ class SsoRightsTest {
     }
 
     @Test
-    void aClusterBelowLevelSixLogsNothingOfIt() {
-        assertThat(
-                        List.of(
-                                new TrustCommand.SetSso(FIRST),
-                                new TrustCommand.RemoveSso(),
-                                login(ADMINS, "alice")))
-                .allMatch(command -> command.level() == ClusterLevel.SSO);
-        assertThat(MetaRecords.all(MetaFixtures.secured(5, true)))
+    void aClusterWithoutSsoStoresNothingOfIt() {
+        assertThat(MetaRecords.all(MetaFixtures.secured(6, true)))
                 .toIterable()
                 .noneMatch(record -> record.getKey().equals("sso"));
     }

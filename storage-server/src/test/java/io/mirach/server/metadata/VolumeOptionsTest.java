@@ -3,7 +3,6 @@ package io.mirach.server.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
@@ -65,13 +64,9 @@ class VolumeOptionsTest {
     }
 
     @Test
-    void belowLevelFiveTheReleasedCommandIsLogged() throws IOException {
+    void aChangeSurvivesTheLog() throws IOException {
         var command = new VolumeCommand.SetOptions(ID, STRICT.asChange());
-        assertThat(command.level()).isEqualTo(5);
-        assertThat(command.at(new ClusterLevel(4, 5)))
-                .isEqualTo(new VolumeCommand.SetStrictReads(ID, true));
-        assertThat(command.at(new ClusterLevel(5, 5)))
-                .isEqualTo(decode(Json.mapper().writeValueAsString(command)));
+        assertThat(command).isEqualTo(decode(Json.mapper().writeValueAsString(command)));
     }
 
     @Test

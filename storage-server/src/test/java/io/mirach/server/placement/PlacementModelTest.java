@@ -5,7 +5,6 @@ import static io.mirach.server.TestRecords.replicaSetOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
@@ -154,7 +153,6 @@ class PlacementModelTest {
                         Map.of(),
                         groups.keySet().stream().collect(Collectors.toMap(id -> id, id -> 0L)),
                         Set.of(),
-                        singleDisks ? ClusterLevel.NEWEST : ClusterLevel.TRUST,
                         false),
                 nowMs);
     }

@@ -5,7 +5,6 @@ import static io.mirach.server.TestRecords.replicaSetOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.Layout;
 import io.mirach.model.NodeDuty;
@@ -230,14 +229,7 @@ public final class SimulatedCluster {
                 rooms,
                 Ranks.ALL_SOUND,
                 new DiskSight(
-                        failed,
-                        failed,
-                        Map.of(),
-                        Map.of(),
-                        bytesOfGroup,
-                        stalled(),
-                        ClusterLevel.NEWEST,
-                        isFilling),
+                        failed, failed, Map.of(), Map.of(), bytesOfGroup, stalled(), isFilling),
                 0);
     }
 

@@ -46,11 +46,11 @@ class SlotPlanTest {
         cluster.form(Optional.empty());
         cluster.log(
                 new LevelCommand.Raising(
-                        ClusterLevel.MOVES,
+                        ClusterLevel.OLDEST_SERVING,
                         LevelCommand.dataDirs(cluster.image().nodes().values())));
         cluster.log(
                 new LevelCommand.Raised(
-                        ClusterLevel.MOVES,
+                        ClusterLevel.OLDEST_SERVING,
                         LevelCommand.dataDirs(cluster.image().nodes().values())));
         cluster.settle();
         for (int i = 1; i <= 8; i++) {

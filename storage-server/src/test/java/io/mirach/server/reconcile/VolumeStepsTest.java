@@ -86,6 +86,10 @@ class VolumeStepsTest {
                         meta,
                         routing,
                         new LoneReplicas(new NodeObservations(() -> 0, () -> 3)));
+        var dirs = LevelCommand.dataDirs(image().nodes().values());
+        log.log(new LevelCommand.Raising(ClusterLevel.OLDEST_SERVING, dirs)).orThrow();
+        log.log(new LevelCommand.Raised(ClusterLevel.OLDEST_SERVING, dirs)).orThrow();
+        meta.reached(log.state(), 1);
         log(new GroupCommand.ActivateGroup(PG));
         var slots = Collections.nCopies(Slot.COUNT, PG);
         id = new VolumeId(log(TestRecords.createVolume("vm1", 4 << 20, 64 << 10, slots, 0, false)));
@@ -112,10 +116,6 @@ class VolumeStepsTest {
 
     @Test
     void anOpeningIsRefusedAfterARecoveryThatTheMapDoesNotShowYet() throws InterruptedException {
-        var dirs = LevelCommand.dataDirs(image().nodes().values());
-        log.log(new LevelCommand.Raising(ClusterLevel.RECOVERY_GUARD, dirs)).orThrow();
-        log.log(new LevelCommand.Raised(ClusterLevel.RECOVERY_GUARD, dirs)).orThrow();
-        meta.reached(log.state(), 1);
         CompletableFuture<Void> before = steps.openVolume(new VolumeStep.OpenVolume(volume()));
         Sent first = sent.take();
         laggingMap = Optional.of(image());

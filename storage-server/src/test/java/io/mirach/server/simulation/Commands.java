@@ -46,7 +46,7 @@ final class Commands {
                     recover-and-mark take-stock-and-mark mark-volumes accept-volume
                     """);
 
-    /** They need HTTP, keys, a gateway process, a backup store or an older level. */
+    /** They need HTTP, keys, a gateway process, or a backup store, or are only replayed. */
     static final Set<String> NOT_SIMULATED =
             words(
                     """

@@ -44,7 +44,7 @@ import java.util.stream.Stream;
 final class Model {
     static final long MIN_BYTES = Volume.MIN_SIZE_BYTES;
     private static final long NEVER = -1;
-    // Other snapshots go by themselves: scheduled ones, and below level 4 those taken for a clone.
+    // Other snapshots go by themselves: the scheduled ones.
     private static final Pattern ASKED_FOR = Pattern.compile("s\\d+");
 
     /** Guests use these blocks and the one after each: a pair spans two extents. */

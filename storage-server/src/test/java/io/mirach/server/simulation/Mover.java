@@ -1,7 +1,6 @@
 package io.mirach.server.simulation;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
@@ -36,7 +35,7 @@ final class Mover {
     void act() {
         ClusterImage map = cluster.map();
         List<Volume> volumes = List.copyOf(map.volumes().values());
-        if (cluster.level().inForce() < ClusterLevel.MOVES || volumes.isEmpty()) {
+        if (volumes.isEmpty()) {
             return;
         }
         List<SlotMove> running = List.copyOf(cluster.model.state().moves().underWay().values());

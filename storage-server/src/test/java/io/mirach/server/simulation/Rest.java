@@ -1,7 +1,6 @@
 package io.mirach.server.simulation;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.LayerId;
 import io.mirach.model.Layout;
 import io.mirach.model.NodeDuty;
@@ -140,12 +139,7 @@ final class Rest {
                     "a node lacks the newest trust",
                     node.name());
             require(
-                    cluster.level().inForce() < ClusterLevel.EVENTS
-                            || cluster.model
-                                    .state()
-                                    .events()
-                                    .valueOf("node/" + node.name())
-                                    .equals("UP"),
+                    cluster.model.state().events().valueOf("node/" + node.name()).equals("UP"),
                     "the event history does not show a node as up",
                     node.name());
             NodeDuty duty = map.nodes().get(node.name()).duty();

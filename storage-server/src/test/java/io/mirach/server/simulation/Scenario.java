@@ -25,7 +25,7 @@ final class Scenario {
         /** Live migrations, and an idle time at the end. */
         PLAIN,
         TENANTS,
-        /** It begins at an older level, and is raised in the first storm. */
+        /** It begins at the oldest level that serves, and is raised in the first storm. */
         OLD,
         SHARERS,
         /** All volumes are in an encrypted project, in a cluster that enforces authentication. */
@@ -65,8 +65,7 @@ final class Scenario {
         world.after(
                 (STORMS + 5) * CALM_NANOS,
                 () -> world.fail(new AssertionError("an order of the operator never ends")));
-        cluster.form(
-                folder, isOld ? world.random().nextInt(ClusterLevel.NEWEST) : ClusterLevel.NEWEST);
+        cluster.form(folder, isOld ? ClusterLevel.OLDEST_SERVING : ClusterLevel.NEWEST);
         awaitRest(() -> true);
         if (world.chance(0.2)) {
             operator.createPool();

@@ -1,7 +1,6 @@
 package io.mirach.model.trust;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeName;
 import java.util.List;
 import java.util.Optional;
@@ -108,19 +107,6 @@ public record Grant(
     /** Whether it is of that node, gateway or user; see {@link Role#kind}. */
     public boolean isOf(String kind, String holder) {
         return role.kind().equals(kind) && name.equals(holder);
-    }
-
-    /** The lowest level of a cluster that can have it. */
-    public int level() {
-        if (bySso()) {
-            return ClusterLevel.SSO;
-        }
-        if (runsBackups()) {
-            return ClusterLevel.BACKUPS;
-        }
-        return role == Role.PLATFORM || ordersOf.isPresent()
-                ? ClusterLevel.PLATFORMS
-                : ClusterLevel.TRUST;
     }
 
     /** Whether it is of a login by single sign-on. */

@@ -44,7 +44,7 @@ public final class ClosingAdmin {
 
     /** Makes the CA, and trusts the keys that the nodes have. Returns once they all use TLS. */
     public SecurityView secure() {
-        leader.requireLevel(ClusterLevel.TRUST, "securing");
+        leader.awaitReady();
         if (leader.state().security().isEmpty()) {
             Map<String, Grant> keys = new HashMap<>();
             List<String> obstacles = new ArrayList<>();

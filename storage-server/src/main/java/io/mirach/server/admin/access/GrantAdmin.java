@@ -17,7 +17,6 @@ import io.mirach.admin.access.KnownNode;
 import io.mirach.admin.access.RenewalView;
 import io.mirach.admin.access.RotateRequest;
 import io.mirach.admin.access.TokenView;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Caller;
@@ -158,7 +157,7 @@ public final class GrantAdmin {
                                                         "project is needed: the one that the gateway is restricted to")
                                                 .withRemedy(
                                                         "name it, or call with the token of that project's platform"));
-        leader.requireLevel(ClusterLevel.PLATFORMS, "enrolling a gateway");
+        leader.awaitReady();
         leader.changeTrust(
                 new TrustCommand.Enrol(
                         request.keySha256(), request.name(), project, clock.millis()));
@@ -423,20 +422,14 @@ public final class GrantAdmin {
         Authority old = security.authority();
         UUID clusterId = security.trust().clusterId();
         Instant now = clock.instant();
-        boolean atLevel = leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY;
-        Authority next;
-        if (request.certificates().isPresent()) {
-            next =
-                    Certificates.imported(
-                            request.certificates().get(), request.privateKey().orElseThrow(), now);
-        } else if (atLevel) {
-            next = Certificates.nextAuthority(clusterId, old, now);
-        } else {
-            next = Certificates.newAuthority(clusterId, Optional.of(old), now);
-        }
-        if (atLevel) {
-            next = Certificates.succeeding(clusterId, old, next);
-        }
+        Authority made =
+                request.certificates().isPresent()
+                        ? Certificates.imported(
+                                request.certificates().get(),
+                                request.privateKey().orElseThrow(),
+                                now)
+                        : Certificates.nextAuthority(clusterId, old, now);
+        Authority next = Certificates.succeeding(clusterId, old, made);
         leader.changeTrust(
                 new TrustCommand.Rotate(next.withKey(leader.secrets().seal(next.privateKey()))));
         return view(next, Certificates.warnings(old, next, now));

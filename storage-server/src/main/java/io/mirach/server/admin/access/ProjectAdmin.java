@@ -2,7 +2,6 @@ package io.mirach.server.admin.access;
 
 import io.mirach.admin.ProjectView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeLabels;
 import io.mirach.server.admin.leader.MetaLeader;
@@ -42,10 +41,7 @@ public final class ProjectAdmin {
 
     public ProjectView set(String name, Project.QuotaChange change) {
         leader.readyImage();
-        leader.change(
-                leader.level().inForce() < ClusterLevel.CHECKS_AT_APPLY
-                        ? new VolumeCommand.SetProject(name, change)
-                        : new VolumeCommand.SetProjectLimits(name, change, change.defaults()));
+        leader.change(new VolumeCommand.SetProjectLimits(name, change, change.defaults()));
         return view(leader.readyImage(), name);
     }
 

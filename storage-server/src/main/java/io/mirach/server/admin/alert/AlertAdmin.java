@@ -3,7 +3,6 @@ package io.mirach.server.admin.alert;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.alert.AddAlertRequest;
 import io.mirach.admin.alert.AlertTargetView;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.alert.AlertTarget;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -77,7 +76,7 @@ public final class AlertAdmin {
     }
 
     private void change(AlertCommand command) {
-        leader.requireLevel(ClusterLevel.ALERTS, "an alert target");
+        leader.awaitReady();
         leader.change(command);
     }
 

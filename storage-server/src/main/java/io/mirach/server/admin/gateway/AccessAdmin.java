@@ -6,7 +6,6 @@ import io.mirach.admin.ExportView;
 import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Doubt;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
@@ -147,11 +146,8 @@ public final class AccessAdmin {
             // The gateway may hold the volume already, as a reader.
             leader.settled(
                     now -> now.accessTo(export.volume()).admitted() && now.version() >= version);
-        } else if (leader.level().inForce() >= command.level()) {
-            leader.change(command);
         } else {
-            command.refusal(leader.state(), leader.image()).ifPresent(no -> no.reply().orThrow());
-            leader.change(command.order());
+            leader.change(command);
         }
     }
 
@@ -219,7 +215,6 @@ public final class AccessAdmin {
     }
 
     private void requireReachable(Audience audience, ClusterImage image, String gateway) {
-        leader.requireLevel(ClusterLevel.TRUST, "an export with allowed clients");
         for (String client : audience.clients()) {
             if (leader.security().trust().keyOf(Role.CLIENT, client).isEmpty()) {
                 throw new MirachException(

@@ -2,7 +2,6 @@ package io.mirach.server.admin.gateway;
 
 import io.mirach.admin.GatewayView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
@@ -128,7 +127,6 @@ public final class GatewayAdmin {
                             ErrorCode.NO_SUCH_GATEWAY, "no gateway is named '" + name + "'")
                     .withRemedy("mirach gateway ls");
         }
-        leader.requireLevel(1, "removing a gateway");
         if (!force) {
             requireGone(image, name);
         }
@@ -138,16 +136,14 @@ public final class GatewayAdmin {
                         + name
                         + " by force";
         // If it announced itself just before losing its key, a tenant could not remove the rest.
-        if ((force || (tenant && !registered))
-                && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+        if (force || (tenant && !registered)) {
             leader.change(new NodeCommand.EvictGateway(name, why));
             return;
         }
-        // The key goes first, so that the gateway cannot attach again between the steps.
-        if (trusted && (force || !registered)) {
+        if (trusted && !registered) {
             leader.changeTrust(revocation);
         }
-        leader.inSteps(() -> withdraw(force ? leader.image() : image, name, why, registered));
+        leader.inSteps(() -> withdraw(image, name, why, registered));
     }
 
     private void withdraw(ClusterImage image, String name, String why, boolean registered) {

@@ -99,7 +99,6 @@ public record HostAdmin(
             NamedVolume named, MappingRequest request, Optional<String> revision) {
         ClusterImage image = leader.readyImage();
         Volume volume = named.in(image);
-        leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host mapping");
         MappedSnapshots.refuseWriter(volume, request.mode());
         List<String> gateways =
                 request.gateways().isEmpty()
@@ -132,7 +131,6 @@ public record HostAdmin(
         if (secrets.isEmpty()) {
             return new AboutVolume(volume.id(), order, revision);
         }
-        leader.requireLevel(ClusterLevel.HOST_SECRETS, "a host's secret");
         return new AboutVolume(
                 volume.id(), new HostCommand.OrderWithSecrets(order, secrets.get()), revision);
     }
@@ -170,12 +168,6 @@ public record HostAdmin(
             HostOrder.checkHost(host);
         } catch (IllegalArgumentException e) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
-        }
-        leader.awaitReady();
-        if (leader.level().inForce() < ClusterLevel.HOST_ORDERS) {
-            // No host is mapped at such a level, but the volume must exist.
-            named.in(leader.image());
-            return;
         }
         // Logged also if there is no order: one may be on its way, and the new revision stops it.
         VolumeId volume =

@@ -76,14 +76,7 @@ public final class Advice {
         List<AdviceView.Item> items = new ArrayList<>();
         status.upgrade().filter(view -> !view.upToDate()).ifPresent(view -> judge(view, items));
         judgeSpareNodes(items);
-        if (sight.disks().atLevel4()) {
-            items.addAll(
-                    new GrowthAdvice(
-                                    image,
-                                    sight,
-                                    status.upgrade().map(UpgradeView::level).orElse(0))
-                            .items(status.levelling()));
-        }
+        items.addAll(new GrowthAdvice(image, sight).items(status.levelling()));
         return items;
     }
 

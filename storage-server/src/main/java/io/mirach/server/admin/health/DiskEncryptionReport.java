@@ -7,7 +7,6 @@ import io.mirach.admin.disk.DiskEncryptionView;
 import io.mirach.admin.disk.DiskEncryptionView.Disk;
 import io.mirach.admin.disk.DiskEncryptionView.Protection;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
 import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
@@ -51,11 +50,7 @@ public record DiskEncryptionReport(DiskEncryptionView view) {
                         .findFirst();
         Optional<DiskReport.Luks> luks = report.flatMap(DiskReport::luks);
         Optional<String> opener = luks.flatMap(DiskReport.Luks::recoveryKey);
-        boolean tells =
-                last.flatMap(NodeHeartbeat::levels)
-                                .filter(levels -> levels.newest() >= ClusterLevel.ENCRYPTED_DISKS)
-                                .isPresent()
-                        && report.filter(disk -> !disk.fileSystem().isEmpty()).isPresent();
+        boolean tells = report.filter(disk -> !disk.fileSystem().isEmpty()).isPresent();
         Protection protection;
         if (luks.isEmpty()) {
             protection = tells ? Protection.UNENCRYPTED : Protection.UNKNOWN;

@@ -4,17 +4,13 @@ import io.mirach.admin.DiskView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * Judges single disks: those that do not serve, and those that are being emptied. Remedies name a
  * disk by its id, since its successor may be mounted at the same path.
- *
- * @param level what is in force
  */
-record DiskHealth(ClusterImage image, int level, long replaceAfterMs) {
+record DiskHealth(ClusterImage image, long replaceAfterMs) {
     List<StatusView.Reason> of(List<DiskView> disks) {
         HealthReasons reasons = new HealthReasons();
         disks.forEach(disk -> judge(disk, reasons));
@@ -76,11 +72,6 @@ record DiskHealth(ClusterImage image, int level, long replaceAfterMs) {
     }
 
     private String remedy(DiskView disk) {
-        if (level < ClusterLevel.CHECKS_AT_APPLY) {
-            return "restart the node with an empty disk in its place; then: mirach node add "
-                    + Objects.requireNonNull(image.nodes().get(disk.node())).httpAddress()
-                    + " --replace";
-        }
         String named = disk.node() + " " + disk.id().orElseThrow();
         if (disk.replicas() == 0) {
             return "take it out: mirach disk remove " + named;

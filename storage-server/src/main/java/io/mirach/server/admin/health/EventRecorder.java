@@ -82,7 +82,7 @@ public final class EventRecorder {
 
     private void tick() {
         // A node outside the metadata group has the empty state, whose level is 0.
-        if (meta.state().level().inForce() < ClusterLevel.EVENTS) {
+        if (meta.state().level().inForce() < ClusterLevel.OLDEST_SERVING) {
             return;
         }
         long uptimeMs = TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime());

@@ -4,7 +4,6 @@ import io.mirach.admin.AdviceView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.pool.LevellingView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -31,14 +30,9 @@ final class GrowthAdvice {
 
     private final ClusterImage image;
     private final PoolSpace space;
-    private final boolean slotsMove;
     private final List<AdviceView.Item> items = new ArrayList<>();
 
-    /**
-     * @param level that is in force
-     */
-    GrowthAdvice(ClusterImage image, ClusterSight sight, int level) {
-        this.slotsMove = level >= ClusterLevel.MOVES;
+    GrowthAdvice(ClusterImage image, ClusterSight sight) {
         this.image = image;
         this.space = PoolSpace.of(image, sight);
     }
@@ -99,16 +93,7 @@ final class GrowthAdvice {
     }
 
     private void outgrown(Pool pool, String finding) {
-        if (!slotsMove) {
-            add(
-                    Health.WARN,
-                    finding,
-                    "mirach cluster upgrade",
-                    ONE_DISK
-                            + "; from level "
-                            + ClusterLevel.MOVES
-                            + ", volumes spread into new placement groups");
-        } else if (pool.fixedGroups().isPresent()) {
+        if (pool.fixedGroups().isPresent()) {
             add(
                     Health.WARN,
                     finding,
@@ -132,8 +117,7 @@ final class GrowthAdvice {
             return; // What follows looks at every volume.
         }
         // Where slots find new groups, a group must hold only its largest one.
-        LongBinaryOperator together =
-                slotsMove && pool.fixedGroups().isEmpty() ? Math::max : Long::sum;
+        LongBinaryOperator together = pool.fixedGroups().isEmpty() ? Math::max : Long::sum;
         long[] provisioned =
                 new long
                         [1
@@ -179,7 +163,7 @@ final class GrowthAdvice {
                             + disks
                             + " disks",
                     "mirach pool set " + pool.name() + " --placement-groups auto",
-                    (slotsMove ? "" : "new ") + "volumes then spread over all disks");
+                    "volumes then spread over all disks");
         }
     }
 

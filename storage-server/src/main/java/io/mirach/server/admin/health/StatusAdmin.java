@@ -8,7 +8,6 @@ import io.mirach.admin.StatusView;
 import io.mirach.admin.UpgradeView;
 import io.mirach.admin.access.SecurityView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
@@ -235,10 +234,7 @@ public final class StatusAdmin {
                                 new PlacementHealth(image, sight, prospect, access.state())
                                         .reasons())
                         .withReasons(
-                                new DiskHealth(
-                                                image,
-                                                leader.level().inForce(),
-                                                outlook.replaceAfterMs())
+                                new DiskHealth(image, outlook.replaceAfterMs())
                                         .of(
                                                 new DiskReports(image, observations, () -> prospect)
                                                         .all()))
@@ -258,9 +254,9 @@ public final class StatusAdmin {
                 .orElse(whole);
     }
 
-    /** Empty unless this node leads, at a level that has backups. Never blocks. */
+    /** Empty unless this node leads. Never blocks. */
     public Optional<BackupHealth> backupsIfKnown() {
-        return leader.isThisNode() && leader.level().inForce() >= ClusterLevel.BACKUPS
+        return leader.isThisNode()
                 ? Optional.of(BackupHealth.of(backups.reportsAsKnown(), clock.millis()))
                 : Optional.empty();
     }

@@ -57,7 +57,6 @@ public final class Exchange {
     private Optional<Route> route = Optional.empty();
     private boolean mayMove;
     private boolean endsWithCaller;
-    private boolean outlastsCaller;
 
     private Exchange(Places places, ServletRequest request, HttpServletResponse response) {
         this.places = places;
@@ -136,11 +135,6 @@ public final class Exchange {
         Optional.ofNullable(CURRENT.get()).ifPresent(exchange -> exchange.endsWithCaller = true);
     }
 
-    /** Overrules {@link #endWithCaller}, for an order that is made of other orders. Any thread. */
-    public static void outlastCaller() {
-        Optional.ofNullable(CURRENT.get()).ifPresent(exchange -> exchange.outlastsCaller = true);
-    }
-
     /** Fails if it is too long, or beyond the caller's share of memory. */
     byte[] body() {
         if (body.isEmpty()) {
@@ -217,7 +211,6 @@ public final class Exchange {
             mayMove = false;
         }
         if (endsWithCaller
-                && !outlastsCaller
                 && Scheduler.nanoTime() - begunNanos > HALF_CLOSED_NANOS
                 && hasHungUp()) {
             throw new MirachException(

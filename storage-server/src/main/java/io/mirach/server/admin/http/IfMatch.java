@@ -75,8 +75,15 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
         return lines.isEmpty() ? Optional.empty() : Optional.of(String.join(",", lines));
     }
 
-    static boolean namesVolume(Context request) {
-        return namesVolume(request.path());
+    /** Fails if the path would ignore the request's condition. */
+    public static void requireHeeded(Context request) {
+        boolean excludes = exclusion(request).isPresent();
+        if ((excludes || request.header(HEADER) != null) && !namesVolume(request.path())) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    (excludes ? NONE_HEADER : HEADER)
+                            + " is for paths that name a volume or snapshot");
+        }
     }
 
     /** Whether If-Match is heeded at that path, a request's or a route's. */

@@ -28,7 +28,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLHandshakeException;
@@ -54,7 +53,6 @@ public final class LeaderForwarding {
     private final String self;
     private final Function<Boolean, Optional<String>> leaderHttpAddress;
     private final Supplier<Optional<String>> lastHeardLeader;
-    private final IntSupplier level;
     private final Credentials credentials;
     private final Executor executor;
     private final Handshakes handshakes = new Handshakes(CONNECT_TIMEOUT);
@@ -69,19 +67,16 @@ public final class LeaderForwarding {
      * @param leaderHttpAddress where the meta leader serves the admin API; asked with true when the
      *     answer must be fresh; may block; empty if no leader is found
      * @param lastHeardLeader the same as far as it is known; never blocks
-     * @param level that this node has noted: no release below it can lead
      * @param executor runs the HTTP client
      */
     public LeaderForwarding(
             String self,
             Function<Boolean, Optional<String>> leaderHttpAddress,
             Supplier<Optional<String>> lastHeardLeader,
-            IntSupplier level,
             Credentials credentials,
             Executor executor) {
         this.credentials = credentials;
         this.self = self;
-        this.level = level;
         this.lastHeardLeader = lastHeardLeader;
         this.leaderHttpAddress = leaderHttpAddress;
         this.executor = executor;
@@ -108,7 +103,7 @@ public final class LeaderForwarding {
     }
 
     public void pass(Context request) {
-        RequestLevel.require(request, level);
+        IfMatch.requireHeeded(request);
         // The leader sees this node hang up in turn, and knows what it has to finish.
         Exchange.endWithCaller();
         boolean read = HttpMessages.isRead(request);
@@ -193,7 +188,6 @@ public final class LeaderForwarding {
                         .request(HttpEndpoint.parse(leader), path + Query.of(request).encoded())
                         .header(HOP_HEADER, self)
                         .header("Accept", "application/json")
-                        // Older releases answer every HEAD with 200.
                         .method(
                                 read ? "GET" : request.method().name(),
                                 body.length == 0

@@ -1,83 +1,81 @@
 package io.mirach.server.admin.http;
 
-import io.mirach.model.ClusterLevel;
 import java.util.Locale;
 
 /** What a query can have. Each {@link Route} names those that it takes. */
 public enum Parameter {
     /** Only what the user, gateway or node of this name did. */
-    ACTOR(Type.TEXT, 0),
+    ACTOR(Type.TEXT),
     /** Begin behind this: a name, or the place that the header {@code Link} gave. */
-    AFTER(Type.TEXT, ClusterLevel.MAP_IN_PARTS),
+    AFTER(Type.TEXT),
     /** Where to go on: the {@code next} of the page before. */
-    BEFORE(Type.NUMBER, 0),
+    BEFORE(Type.NUMBER),
     /** The length of the page, from 1 to 1,000; else 50. */
-    COUNT(Type.NUMBER, 0),
+    COUNT(Type.NUMBER),
     /** Delete it although it has clones. Its blocks stay while they need them. */
-    DEFERRED(Type.BOOLEAN, 1),
+    DEFERRED(Type.BOOLEAN),
     /** Recover from no replica: the group begins without data. */
-    EMPTY(Type.BOOLEAN, 0),
+    EMPTY(Type.BOOLEAN),
     /** Only other clusters' backups, as a failback takes them. */
-    FAIL_BACK(Type.BOOLEAN, 0),
+    FAIL_BACK(Type.BOOLEAN),
     /** Do it although what it removes is still in use, or others cannot be told. */
-    FORCE(Type.BOOLEAN, 0),
+    FORCE(Type.BOOLEAN),
     /** The node whose replica to recover from; else the one that is furthest. */
-    FROM(Type.TEXT, 0),
+    FROM(Type.TEXT),
     /** The gateway's name. */
-    GATEWAY(Type.TEXT, 0),
+    GATEWAY(Type.TEXT),
     /** Only volumes of this health: OK, WARN or ERROR. */
-    HEALTH(Type.TEXT, 0),
+    HEALTH(Type.TEXT),
     /** Only the one with this id. */
-    ID(Type.NUMBER, 0),
+    ID(Type.NUMBER),
     /** Its snapshots outlive it, under their paths. Clones do not hinder it. */
-    KEEP_SNAPSHOTS(Type.BOOLEAN, ClusterLevel.PLATFORMS),
+    KEEP_SNAPSHOTS(Type.BOOLEAN),
     /** Only events of this kind: health, node, disk or repair. */
-    KIND(Type.TEXT, 0),
-    // An older node that passes a page on drops its link, and the list would seem to end there.
+    KIND(Type.TEXT),
     /** The length of a page, from 1 to 10,000. Without it the whole list comes. */
-    LIMIT(Type.NUMBER, ClusterLevel.MAP_IN_PARTS),
+    LIMIT(Type.NUMBER),
     /** Only those of this name. */
-    NAME(Type.TEXT, 0),
+    NAME(Type.TEXT),
     /** Form the cluster although other machines can reach it, and so have full access. */
-    NO_AUTHENTICATION(Type.BOOLEAN, 0),
+    NO_AUTHENTICATION(Type.BOOLEAN),
     /** Delete it for good, without the trash. */
-    NOW(Type.BOOLEAN, 0),
+    NOW(Type.BOOLEAN),
     /** The backup with this number. */
-    NUMBER(Type.NUMBER, 0),
+    NUMBER(Type.NUMBER),
     /** Where to go on, in bytes. */
-    OFFSET(Type.NUMBER, 0),
+    OFFSET(Type.NUMBER),
     /** Only what belongs to this project. */
-    PROJECT(Type.TEXT, 0),
+    PROJECT(Type.TEXT),
     /** Words that must all occur, in any case. */
-    Q(Type.TEXT, 0),
+    Q(Type.TEXT),
     /** Only if the ids of all Raft groups still have this fingerprint; else CONFLICT. */
-    RAFT_GROUPS(Type.TEXT, ClusterLevel.GUARDED_DIGESTS),
+    RAFT_GROUPS(Type.TEXT),
     /** Only what was refused. */
-    REFUSED(Type.BOOLEAN, 0),
+    REFUSED(Type.BOOLEAN),
     /** Reverse the order. */
-    REVERSE(Type.BOOLEAN, 0),
+    REVERSE(Type.BOOLEAN),
     /** Only if the volume still has this revision; else STALE_REVISION. */
-    REVISION(Type.TEXT, ClusterLevel.PLATFORMS),
+    REVISION(Type.TEXT),
     /** Only events of at least this severity: info, warn or error. */
-    SEVERITY(Type.TEXT, 0),
+    SEVERITY(Type.TEXT),
     /** Only what is later than this, in milliseconds since 1970. */
-    SINCE(Type.NUMBER, 0),
+    SINCE(Type.NUMBER),
     /** How many matches come before the page. */
-    SKIP(Type.NUMBER, 0),
+    SKIP(Type.NUMBER),
     /** By name, which is the default; or the highest first by size, use, load (IOPS) or created. */
-    SORT(Type.TEXT, 0),
+    SORT(Type.TEXT),
     /** Only volumes with this tag: KEY or KEY=VALUE. It may be given several times. */
-    TAG(Type.TEXTS, 0),
+    TAG(Type.TEXTS),
     /** A newer snapshot to compare with; else the volume as it is now. */
-    TO(Type.TEXT, 0),
+    TO(Type.TEXT),
     /** Only what is not later than this, in milliseconds since 1970. */
-    UNTIL(Type.NUMBER, 0),
+    UNTIL(Type.NUMBER),
     /**
      * Wait so long for the gateway, such as {@code 30s}, at most 60s. After 504 the order stands.
      */
-    WAIT(Type.TIME, 1),
+    WAIT(Type.TIME),
     /** Delete its snapshots with it. */
-    WITH_SNAPSHOTS(Type.BOOLEAN, 0);
+    WITH_SNAPSHOTS(Type.BOOLEAN);
 
     /** What a value looks like. */
     public enum Type {
@@ -92,11 +90,9 @@ public enum Parameter {
     }
 
     private final Type type;
-    private final int level;
 
-    Parameter(Type type, int level) {
+    Parameter(Type type) {
         this.type = type;
-        this.level = level;
     }
 
     /** As it stands in a query, such as {@code with-snapshots}. */
@@ -106,10 +102,5 @@ public enum Parameter {
 
     public Type type() {
         return type;
-    }
-
-    /** The lowest level at which every node heeds it. */
-    public int level() {
-        return level;
     }
 }

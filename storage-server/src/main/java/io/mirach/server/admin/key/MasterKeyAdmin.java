@@ -9,7 +9,6 @@ import io.mirach.backup.key.KeyVersion;
 import io.mirach.backup.key.TransitKeys;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
@@ -40,7 +39,7 @@ public record MasterKeyAdmin(
     }
 
     public MasterKeyView add(AddMasterKeyRequest request) {
-        leader.requireLevel(ClusterLevel.DATA_KEYS, "a master key");
+        leader.awaitReady();
         boolean toBeCreated =
                 leader.isDryRun()
                         && request.name().equals(WrappedKey.placeholder(WrappedKey.MASTER));
@@ -109,7 +108,7 @@ public record MasterKeyAdmin(
     }
 
     public MasterKeyView encrypt(String project) {
-        leader.requireLevel(ClusterLevel.DATA_KEYS, "an encrypted project");
+        leader.awaitReady();
         leader.change(new KeyCommand.EncryptProject(project));
         return all().stream()
                 .filter(key -> key.encrypts() && key.project().equals(project))
@@ -118,7 +117,7 @@ public record MasterKeyAdmin(
     }
 
     public ErasureView shred(String project, ShredProjectRequest request) {
-        leader.requireLevel(ClusterLevel.DATA_KEYS, "shredding volumes");
+        leader.awaitReady();
         long id =
                 leader.change(
                                 new KeyCommand.ShredProject(

@@ -14,7 +14,6 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.GroupRecovery;
@@ -63,28 +62,24 @@ public final class ClusterReports {
 
     private final ClusterImage image;
     private final SlotMoves moves;
-    private final int level;
     private final NodeObservations seen;
     private final AttachmentTerms terms;
     private final Function<PlacementGroupId, Scrubs.Progress> scrubs;
     private final long nowMs;
 
     /**
-     * @param level that is in force
      * @param scrubs how far they are
      * @param nowMs wall clock, milliseconds since 1970
      */
     public ClusterReports(
             ClusterImage image,
             SlotMoves moves,
-            int level,
             NodeObservations seen,
             AttachmentTerms terms,
             Function<PlacementGroupId, Scrubs.Progress> scrubs,
             long nowMs) {
         this.image = image;
         this.moves = moves;
-        this.level = level;
         this.seen = seen;
         this.terms = terms;
         this.scrubs = scrubs;
@@ -344,7 +339,7 @@ public final class ClusterReports {
                         .map(this::parent),
                 hosts(volume.id()),
                 image.poolOf(volume),
-                level >= ClusterLevel.PLATFORMS ? Optional.of(volume.revision()) : Optional.empty(),
+                Optional.of(volume.revision()),
                 ReservationsView.of(image.accessTo(volume.id()).reservationState().current()));
     }
 
@@ -447,7 +442,7 @@ public final class ClusterReports {
                 seen.endedExports(gateway.name()),
                 seen.gatewayHttpAddress(gateway.name()),
                 gateway.nvmeUris(),
-                level >= ClusterLevel.HOST_SECRETS);
+                true);
     }
 
     public NodeObservations observations() {

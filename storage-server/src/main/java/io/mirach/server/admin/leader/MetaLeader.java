@@ -204,6 +204,7 @@ public final class MetaLeader {
     /** Gives a node an order, and waits until it is done. */
     public void orderNode(StorageNode node, Opcode opcode, Object order) {
         stopIfDryRun();
+        requireLevel(ClusterLevel.OLDEST_SERVING, "this change");
         join(
                 connections
                         .request(
@@ -285,13 +286,7 @@ public final class MetaLeader {
 
     public ClusterReports reports(ClusterImage image) {
         return new ClusterReports(
-                image,
-                state().moves(),
-                level().inForce(),
-                observations,
-                terms,
-                scrubs::progress,
-                clock.millis());
+                image, state().moves(), observations, terms, scrubs::progress, clock.millis());
     }
 
     public PlacementGroup requireGroup(int pg) {
@@ -365,9 +360,9 @@ public final class MetaLeader {
                 .whenComplete((reply, failure) -> underWay.decrementAndGet());
     }
 
-    /** All or none; below level 4, one after the other. */
+    /** All or none. */
     public void changeAll(List<MetaCommand> commands) {
-        if (commands.size() > 1 && level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+        if (commands.size() > 1) {
             change(new AllOf(commands));
         } else {
             commands.forEach(this::change);

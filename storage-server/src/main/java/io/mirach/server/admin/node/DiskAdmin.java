@@ -63,7 +63,8 @@ public final class DiskAdmin {
      * on.
      */
     public DiskView add(String name, AddDiskRequest request) throws InterruptedException {
-        leader.requireLevel(ClusterLevel.CHECKS_AT_APPLY, "adding a disk");
+        // The disk is formatted before the change is logged.
+        leader.requireLevel(ClusterLevel.OLDEST_SERVING, "adding a disk");
         leader.awaitObserved();
         StorageNode node = node(name);
         if (!seen.isUp(name)) {
@@ -106,14 +107,14 @@ public final class DiskAdmin {
 
     public DiskView setDuty(String name, String id, DiskDutyRequest request)
             throws InterruptedException {
-        leader.requireLevel(ClusterLevel.CHECKS_AT_APPLY, "draining a disk");
+        leader.awaitReady();
         UUID dir = dir(name, id);
         leader.change(new DiskCommand.DrainDisk(name, dir, request.draining()));
         return reports().of(node(name), dir);
     }
 
     public void remove(String name, String id) throws InterruptedException {
-        leader.requireLevel(ClusterLevel.CHECKS_AT_APPLY, "removing a disk");
+        leader.awaitReady();
         UUID dir = dir(name, id);
         // The map alone does not tell: a replica that has moved may still vote.
         reports().of(node(name), dir).requireEmpty();
@@ -128,7 +129,7 @@ public final class DiskAdmin {
     }
 
     public void setRecoveryKey(RecoveryKeyRequest request) {
-        leader.requireLevel(ClusterLevel.ENCRYPTED_DISKS, "encrypting disks");
+        leader.awaitReady();
         leader.change(new TrustCommand.SetRecoveryKey(request.publicKey()));
     }
 

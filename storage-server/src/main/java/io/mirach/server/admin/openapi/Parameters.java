@@ -96,9 +96,6 @@ final class Parameters {
                     case NUMBER -> schemas.of(long.class).put("minimum", 0);
                 };
         String text = comments.of(Parameter.class, parameter.name()).orElse("");
-        if (parameter.level() > 0) {
-            text += " Needs a cluster at level " + parameter.level() + ".";
-        }
         ObjectNode described = parameter(parameter.word(), "query", text, schema);
         Permission further = route.input().guarded().get(parameter);
         if (further != null) {

@@ -4,7 +4,6 @@ import io.mirach.admin.move.MoveVolumeRequest;
 import io.mirach.admin.move.SlotMovesView;
 import io.mirach.admin.move.VolumeMoveView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Origin;
 import io.mirach.model.Pool;
 import io.mirach.model.Slot;
@@ -62,7 +61,6 @@ public record MoveAdmin(
     /** Checks what the metadata group cannot know: stored bytes, free space and memory. */
     private MoveCommand.ChangePool checked(NamedVolume named, MoveVolumeRequest request)
             throws InterruptedException {
-        leader.requireLevel(ClusterLevel.MOVES, "moving a volume");
         Volume volume = named.in(leader.readyImage());
         PoolSpace space = pools.space();
         ClusterImage image = space.image();

@@ -7,7 +7,6 @@ import io.mirach.admin.pool.LevellingView;
 import io.mirach.admin.pool.PoolSettings;
 import io.mirach.admin.pool.PoolView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
@@ -59,7 +58,6 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
 
     /** Waits a while for all of its first groups, so that its first volume spreads. */
     public PoolView create(CreatePoolRequest request) throws InterruptedException {
-        leader.requireLevel(ClusterLevel.POOLS, "creating a pool");
         Pool pool = valid(request::pool);
         ClusterImage image = observed();
         if (Layout.of(image).pool(pool.name()).isEmpty()) {
@@ -73,7 +71,6 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
     }
 
     public PoolView set(String name, PoolSettings settings) throws InterruptedException {
-        leader.requireLevel(ClusterLevel.POOLS, "changing a pool");
         ClusterImage image = observed();
         Pool before = require(image, name);
         Pool pool = valid(() -> settings.applyTo(before));
@@ -88,7 +85,6 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
 
     /** Its placement groups follow within minutes. */
     public void remove(String name) throws InterruptedException {
-        leader.requireLevel(ClusterLevel.MOVES, "removing a pool");
         require(observed(), name);
         leader.change(new MoveCommand.RemovePool(name));
     }
@@ -106,7 +102,7 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
     }
 
     public LevellingView setLevelling(LevellingRequest request) throws InterruptedException {
-        leader.requireLevel(ClusterLevel.POOLS, "pausing or resuming rebalancing");
+        leader.awaitReady();
         leader.change(new LayoutCommand.SetLevelling(request.state()));
         return levelling();
     }

@@ -8,7 +8,6 @@ import io.mirach.admin.sso.SsoLoginView;
 import io.mirach.admin.sso.SsoTokenRequest;
 import io.mirach.admin.sso.SsoTokenView;
 import io.mirach.admin.sso.SsoView;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
@@ -58,7 +57,7 @@ public final class SsoAdmin {
 
     /** Only a provider that answers replaces the one that may be working. */
     public SsoView set(SetSsoRequest request) throws InterruptedException {
-        requireFeature();
+        leader.security();
         TrustRules.requireNoSso(leader.caller());
         Sso sso = new Sso(Scheduler.randomId(), request.settings(), request.clientSecret());
         try (ProviderLink.Turn turn = open(sso)) {
@@ -69,13 +68,8 @@ public final class SsoAdmin {
     }
 
     public void remove() {
-        requireFeature();
-        leader.changeTrust(new TrustCommand.RemoveSso());
-    }
-
-    private void requireFeature() {
-        leader.requireLevel(ClusterLevel.SSO, "single sign-on");
         leader.security();
+        leader.changeTrust(new TrustCommand.RemoveSso());
     }
 
     private ProviderLink.Turn open(Sso sso) {

@@ -1,13 +1,10 @@
 package io.mirach.server.admin.volume;
 
 import io.mirach.admin.CloneRequest;
-import io.mirach.admin.CreateSnapshotRequest;
-import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
@@ -15,18 +12,14 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.data.BlockStatusReply;
-import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.http.IdempotencyKey;
-import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.metadata.CloneOnTwin;
 import io.mirach.server.metadata.CloneSettings;
-import io.mirach.server.metadata.Cuts;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.Receipt;
-import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.metadata.VolumeCommand.CloneHead.Recent;
 import java.time.Clock;
@@ -34,7 +27,6 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
@@ -53,7 +45,6 @@ public final class CloneAdmin {
     private final MetaLeader leader;
     private final Creations creations;
     private final VolumeAdmin volumeAdmin;
-    private final SnapshotAdmin snapshots;
     private final BlockQueries blockQueries;
     private final Clock clock;
 
@@ -61,13 +52,11 @@ public final class CloneAdmin {
             MetaLeader leader,
             Creations creations,
             VolumeAdmin volumeAdmin,
-            SnapshotAdmin snapshots,
             BlockQueries blockQueries,
             Clock clock) {
         this.leader = leader;
         this.creations = creations;
         this.volumeAdmin = volumeAdmin;
-        this.snapshots = snapshots;
         this.blockQueries = blockQueries;
         this.clock = clock;
     }
@@ -93,9 +82,6 @@ public final class CloneAdmin {
         ClusterImage image = leader.readyImage();
         Volume parent =
                 request.snapshot().isPresent() ? named.withSnapshotsIn(image) : named.in(image);
-        if (settings(request).isPresent()) {
-            leader.requireLevel(ClusterLevel.PLATFORMS, "a clone with settings of its own");
-        }
         if (image.volumeNamed(request.name()).isPresent()) {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + request.name() + "' already");
@@ -115,12 +101,7 @@ public final class CloneAdmin {
                                                 onTwin(
                                                         parent.id(),
                                                         Optional.of(snapshot),
-                                                        cloning(
-                                                                parent,
-                                                                snapshot.id(),
-                                                                snapshot.sizeBytes(),
-                                                                false,
-                                                                request)))
+                                                        cloning(parent, snapshot, request)))
                                         .id())
                 .orElseGet(() -> createFromHead(parent, request, log));
     }
@@ -139,9 +120,6 @@ public final class CloneAdmin {
     /** A clone reads from a snapshot; one that nobody asked for leaves with the clone. */
     private long createFromHead(
             Volume parent, CloneRequest request, Function<MetaCommand, MetaReply> log) {
-        if (leader.level().inForce() < ClusterLevel.CHECKS_AT_APPLY) {
-            return createInTwoSteps(parent, request, log);
-        }
         return SealTurns.take(
                 leader,
                 List.of(parent.id()),
@@ -159,27 +137,14 @@ public final class CloneAdmin {
     }
 
     /**
-     * Below level 5, the last hidden snapshot if nothing was written since. Else those taken while
-     * this request waited. The head at its arrival would not tell which these are: a follower may
-     * have told the writer of a newer one. A refusal went through the log, so the map after it has
-     * that head.
+     * The snapshots taken while this request waited. The head at its arrival would not tell which
+     * these are: a follower may have told the writer of a newer one. A refusal went through the
+     * log, so the map after it has that head.
      */
-    private Optional<Recent> recent(VolumeId id, Optional<ClusterImage> afterRefusal) {
-        ClusterImage image = leader.wholeImage();
-        Optional<Volume> parent = image.volumes().find(id).filter(v -> v.sealing().isEmpty());
-        Optional<Snapshot> last = parent.flatMap(v -> Cuts.sharedByClones(image, v));
-        if (!hasTwins()
-                && last.isPresent()
-                && isUnchanged(parent.orElseThrow(), last.get(), Optional.empty())) {
-            return Optional.of(new Recent(last.get().id(), parent.map(Volume::head)));
-        }
+    private static Optional<Recent> recent(VolumeId id, Optional<ClusterImage> afterRefusal) {
         return afterRefusal
                 .flatMap(then -> then.volumes().find(id))
                 .map(then -> new Recent(then.head().value(), Optional.empty()));
-    }
-
-    private boolean hasTwins() {
-        return leader.level().inForce() >= ClusterLevel.SHARED_LAYERS;
     }
 
     /**
@@ -191,7 +156,7 @@ public final class CloneAdmin {
     private MetaCommand onTwin(VolumeId id, Optional<Snapshot> source, MetaCommand plain) {
         ClusterImage image = leader.wholeImage();
         Volume parent = image.volumes().get(id);
-        if (!hasTwins() || parent == null || !isSettled(parent, source)) {
+        if (parent == null || !isSettled(parent, source)) {
             return plain;
         }
         long layer = source.map(Snapshot::id).orElse(parent.head().value());
@@ -243,61 +208,13 @@ public final class CloneAdmin {
         }
     }
 
-    /** Below level 4. If the leader dies between the steps, the snapshot stays. */
-    private long createInTwoSteps(
-            Volume parent, CloneRequest request, Function<MetaCommand, MetaReply> log) {
-        Exchange.outlastCaller();
-        SnapshotName name =
-                new SnapshotName(
-                        parent.name(),
-                        "for-clone-"
-                                + clock.millis()
-                                + "-"
-                                + Integer.toHexString(request.name().hashCode()));
-        SnapshotView taken =
-                snapshots.create(
-                        new NamedVolume(
-                                parent.name(),
-                                new IfMatch(Set.of(parent.id().value()), id -> false)),
-                        new CreateSnapshotRequest(name.name()),
-                        Optional.empty());
-        if (taken.state() == Snapshot.State.SEALING) {
-            leader.changeAnywhere(new SnapshotCommand.AbortSnapshot(parent.id(), taken.id()));
-            // It may have become ready just before.
-            drop(parent, taken.id());
-            throw creations.aborted(" of volume " + parent.name(), "there is no clone");
-        }
-        try {
-            return log.apply(cloning(parent, taken.id(), taken.sizeBytes(), true, request)).id();
-        } catch (MirachException e) {
-            drop(parent, taken.id());
-            throw e;
-        }
-    }
-
-    /** Wherever the leader is by now: it may be the change of leaders that made the clone fail. */
-    private void drop(Volume parent, long snapshot) {
-        try {
-            leader.changeAnywhere(
-                    new SnapshotCommand.DeleteSnapshot(parent.id(), snapshot, clock.millis()));
-        } catch (MirachException e) {
-            // Gone with the clone, if that was made after all.
-            LOG.info("snapshot {} of a clone that failed was not deleted", snapshot, e);
-        }
-    }
-
-    private MetaCommand cloning(
-            Volume parent,
-            long snapshot,
-            long snapshotBytes,
-            boolean dropSnapshot,
-            CloneRequest request) {
+    private MetaCommand cloning(Volume parent, Snapshot snapshot, CloneRequest request) {
         return new VolumeCommand.CloneVolume(
                 parent.id(),
-                snapshot,
-                dropSnapshot,
+                snapshot.id(),
+                false,
                 request.name(),
-                request.sizeBytes().orElse(snapshotBytes),
+                request.sizeBytes().orElse(snapshot.sizeBytes()),
                 clock.millis(),
                 settings(request));
     }

@@ -1,6 +1,5 @@
 package io.mirach.server.admin.volume;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -56,13 +55,13 @@ public final class Creations {
     }
 
     /**
-     * Changes a volume, unless a request under the same key has. Below level 4 keys have no effect.
+     * Changes a volume, unless a request under the same key has.
      *
      * @param change checks the request
      */
     public VolumeId changeOnce(Optional<IdempotencyKey> key, Supplier<AboutVolume> change) {
         leader.awaitReady();
-        if (key.isPresent() && leader.level().inForce() >= ClusterLevel.PLATFORMS) {
+        if (key.isPresent()) {
             return new VolumeId(
                     inTurn(
                                     ofCaller(key.get()),
@@ -98,14 +97,7 @@ public final class Creations {
                         ErrorCode.SNAPSHOT_ABORTED,
                         "not all placement groups" + volumes + " answered in time: " + result)
                 .withRemedy(
-                        "see 'mirach status', and repeat the command when all placement groups are healthy"
-                                + (abortFreesKey()
-                                        ? ""
-                                        : "; an Idempotency-Key must be a new one"));
-    }
-
-    private boolean abortFreesKey() {
-        return leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY;
+                        "see 'mirach status', and repeat the command when all placement groups are healthy");
     }
 
     /** A repetition waits for the first request, whose half-done work would fail its checks. */
@@ -122,7 +114,6 @@ public final class Creations {
                         receipt.get().answer(key.request()).orThrowUnlogged().id(),
                         Optional.of(key.key()));
             }
-            Optional<Receipt.Kind> noted = kind.filter(any -> abortFreesKey());
             long id =
                     creation.make(
                             command ->
@@ -132,7 +123,7 @@ public final class Creations {
                                                     key.request(),
                                                     RECEIPTS_KEPT,
                                                     command,
-                                                    noted)));
+                                                    kind)));
             return new Made(id, Optional.empty());
         } finally {
             underWay.remove(key.key(), turn);

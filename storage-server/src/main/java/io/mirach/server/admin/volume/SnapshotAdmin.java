@@ -11,7 +11,6 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Protection;
 import io.mirach.model.RecoveredHead;
 import io.mirach.model.Sealing;
@@ -214,8 +213,7 @@ public final class SnapshotAdmin {
         Volume volume = ClusterService.requireVolume(image, name.volume());
         Snapshot snapshot = requireReady(volume, name, guard);
         String digest = request.digest();
-        boolean confirms =
-                !guard.ids().isEmpty() && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY;
+        boolean confirms = !guard.ids().isEmpty();
         MetaCommand command =
                 confirms
                         ? new SnapshotCommand.ConfirmDigest(volume.id(), snapshot.id(), digest)

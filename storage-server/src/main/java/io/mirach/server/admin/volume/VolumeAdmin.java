@@ -9,7 +9,6 @@ import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
@@ -169,10 +168,9 @@ public final class VolumeAdmin {
         settings.labels().flatMap(VolumeLabels.Change::project).ifPresent(this::requireOwnProject);
         requireRightTo(settings.limits());
         List<MetaCommand> changes = new ArrayList<>();
-        // First the one that can be refused: below level 4 they are logged one by one.
         settings.labels().ifPresent(labels -> changes.add(new VolumeCommand.SetLabels(id, labels)));
         if (!settings.options().changesNothing()) {
-            changes.add(new VolumeCommand.SetOptions(id, settings.options()).at(leader.level()));
+            changes.add(new VolumeCommand.SetOptions(id, settings.options()));
         }
         settings.limits()
                 .ifPresent(limits -> changes.add(new VolumeCommand.SetIoLimits(id, limits)));
@@ -226,16 +224,8 @@ public final class VolumeAdmin {
 
     private SnapshotRescheduling changeOf(NamedVolume named, ScheduleRequest request) {
         Volume volume = named.in(leader.readyImage());
-        if (request.graceMs().orElse(0L) > 0) {
-            leader.requireLevel(ClusterLevel.POLICIES, "a grace period");
-        }
         return new SnapshotRescheduling(
-                volume,
-                request.schedule(),
-                leader.level().inForce() < ClusterLevel.POLICIES
-                        ? Optional.of(0L)
-                        : request.graceMs(),
-                clock.time());
+                volume, request.schedule(), request.graceMs(), clock.time());
     }
 
     /** Returns once it has its new size; if that takes long, the answer says what is pending. */

@@ -106,7 +106,7 @@ public final class HeardDisks {
                         (before, now) -> new Out(before.sinceNanos, before.failed || now.failed));
             }
         }
-        lastRooms.putAll(rooms(heartbeat, true));
+        lastRooms.putAll(rooms(heartbeat));
         for (NodeHeartbeat.ReplicaReport report : heartbeat.replicas()) {
             if (report.status().role() == ReplicaStatus.Role.LEADER) {
                 report.liveBytes()
@@ -152,12 +152,8 @@ public final class HeardDisks {
         return out.containsKey(dataDir);
     }
 
-    /**
-     * Of the data dirs that a node serves.
-     *
-     * @param classes false if all are to count as of the default class
-     */
-    synchronized Map<UUID, ClusterSight.Room> rooms(NodeHeartbeat heartbeat, boolean classes) {
+    /** Of the data dirs that a node serves. */
+    synchronized Map<UUID, ClusterSight.Room> rooms(NodeHeartbeat heartbeat) {
         Map<UUID, ClusterSight.Room> rooms = new HashMap<>();
         for (NodeHeartbeat.DirUsage dir : heartbeat.dirs()) {
             String fileSystem =
@@ -176,7 +172,6 @@ public final class HeardDisks {
                                 dir.room() == Room.LOW,
                                 heartbeat.node().name() + " " + fileSystem,
                                 report(heartbeat, dir.dataDir())
-                                        .filter(any -> classes)
                                         .map(DiskReport::deviceClass)
                                         .orElse(Pool.DEFAULT_CLASS)));
             }
@@ -196,8 +191,7 @@ public final class HeardDisks {
             ClusterImage image,
             Map<UUID, ClusterSight.Room> rooms,
             long replaceAfterMs,
-            long nowMs,
-            int level) {
+            long nowMs) {
         long now = nanoTime.getAsLong();
         Map<UUID, Out> outInMap = new HashMap<>(out);
         outInMap.keySet().removeIf(dir -> image.nodeOfDataDir(dir).isEmpty());
@@ -221,7 +215,7 @@ public final class HeardDisks {
             group.replicaSet()
                     .move()
                     .map(move -> rooms.get(move.to().dataDir()))
-                    .ifPresent(target -> watch(group, target, level));
+                    .ifPresent(target -> watch(group, target));
             if (hasFitted(group)) {
                 givenUp.remove(group.raftGroupId());
             }
@@ -237,7 +231,6 @@ public final class HeardDisks {
                 leastBytes,
                 liveBytes,
                 stalled.values().stream().flatMap(List::stream).collect(Collectors.toSet()),
-                level,
                 fill.isChanging(
                         liveBytes.values().stream().mapToLong(Long::longValue).sum(),
                         nanoTime.getAsLong()));
@@ -252,7 +245,7 @@ public final class HeardDisks {
     }
 
     /** Once a copy that did not fit is deleted, its disk would seem large enough again. */
-    private void watch(PlacementGroup group, ClusterSight.Room target, int level) {
+    private void watch(PlacementGroup group, ClusterSight.Room target) {
         Begun first =
                 begun.merge(
                         group.raftGroupId(),
@@ -261,14 +254,14 @@ public final class HeardDisks {
                                 group.replicaSet().move().orElseThrow().to(),
                                 target.usedBytes()),
                         (before, now) -> before.version >= now.version ? before : now);
-        if (target.isOverfull(level)) {
+        if (target.low()) {
             // The plan knows only the least reserve. A node adds its write buffers to that.
             long reserveBytes = FreeSpace.leastReserveBytes(target.capacityBytes());
             givenUp.merge(
                     group.raftGroupId(),
                     new GivenUp(
                             target.usedBytes() - first.usedBytes,
-                            target.low() ? Math.max(0, target.availableBytes() - reserveBytes) : 0,
+                            Math.max(0, target.availableBytes() - reserveBytes),
                             nanoTime.getAsLong()),
                     GivenUp::followedBy);
         }

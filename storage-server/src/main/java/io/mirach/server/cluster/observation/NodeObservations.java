@@ -1,7 +1,6 @@
 package io.mirach.server.cluster.observation;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
@@ -403,7 +402,7 @@ public final class NodeObservations {
      * @param nowMs wall clock
      * @param level what is in force
      */
-    public ClusterSight sight(ClusterImage image, long replaceAfterMs, long nowMs, int level) {
+    public ClusterSight sight(ClusterImage image, long replaceAfterMs, long nowMs) {
         Map<PlacementGroupId, LeaderView> views = new HashMap<>();
         for (PlacementGroup group : image.placementGroups().values()) {
             view(image, group.raftGroupId(), group.replicaSet())
@@ -443,9 +442,7 @@ public final class NodeObservations {
                                     held.add(
                                             new ClusterSight.Held(
                                                     report.dataDir(), report.status().groupId())));
-            rooms.putAll(
-                    disks.rooms(
-                            heartbeat, level >= ClusterLevel.POOLS || image.layout().isPresent()));
+            rooms.putAll(disks.rooms(heartbeat));
         }
         return new ClusterSight(
                 views,
@@ -456,7 +453,7 @@ public final class NodeObservations {
                 held,
                 rooms,
                 ranks.ranks(),
-                disks.sight(image, rooms, replaceAfterMs, nowMs, level),
+                disks.sight(image, rooms, replaceAfterMs, nowMs),
                 nowMs);
     }
 

@@ -61,7 +61,7 @@ class DiskEncryptionReportTest {
                 .next();
     }
 
-    private void hear(int node, int level, String fileSystem, Optional<Luks> luks) {
+    private void hear(int node, String fileSystem, Optional<Luks> luks) {
         DiskReport disk =
                 new DiskReport(
                         Optional.of(MetaFixtures.dir(node)),
@@ -79,14 +79,16 @@ class DiskEncryptionReportTest {
                                 List.of(),
                                 List.of(),
                                 List.of(),
-                                Optional.of(new NodeHeartbeat.Levels(level, level)),
+                                Optional.of(
+                                        new NodeHeartbeat.Levels(
+                                                ClusterLevel.NEWEST, ClusterLevel.NEWEST)),
                                 Optional.empty(),
                                 Optional.empty())
                         .withDisks(List.of(disk)));
     }
 
     private void hear(int node, Optional<String> recoveryKey) {
-        hear(node, ClusterLevel.NEWEST, "/dev/a", Optional.of(new Luks(recoveryKey)));
+        hear(node, "/dev/a", Optional.of(new Luks(recoveryKey)));
     }
 
     private DiskEncryptionReport report(MetaState state) {
@@ -98,7 +100,7 @@ class DiskEncryptionReportTest {
     void statusNamesWhatTheRecoveryKeyDoesNotOpen() {
         hear(1, Optional.of(OTHER));
         hear(2, Optional.empty());
-        hear(3, ClusterLevel.NEWEST, "/dev/a", Optional.empty());
+        hear(3, "/dev/a", Optional.empty());
         DiskEncryptionReport report = report(state(false, Optional.of(KEY)));
 
         assertThat(report.view().disks())
@@ -113,8 +115,7 @@ class DiskEncryptionReportTest {
 
     @Test
     void aDiskThatNobodyHasSeenIsNotCalledUnencrypted() {
-        hear(1, ClusterLevel.ENCRYPTED_DISKS - 1, "/dev/a", Optional.empty());
-        hear(2, ClusterLevel.NEWEST, "", Optional.empty());
+        hear(2, "", Optional.empty());
 
         assertThat(report(state(false, Optional.of(KEY))).view().disks())
                 .extracting(Disk::protection)
@@ -124,7 +125,7 @@ class DiskEncryptionReportTest {
     @Test
     void aClusterWithoutTheFeatureIsToldNothing() {
         hear(1, Optional.empty());
-        hear(2, ClusterLevel.NEWEST, "/dev/a", Optional.empty());
+        hear(2, "/dev/a", Optional.empty());
         DiskEncryptionReport report = report(state(true, Optional.empty()));
 
         assertThat(report.reasons()).isEmpty();

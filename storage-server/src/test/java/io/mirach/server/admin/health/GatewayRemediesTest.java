@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.server.TestRecords;
@@ -48,13 +47,7 @@ class GatewayRemediesTest {
         var terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, nanos::get);
         var reports =
                 new ClusterReports(
-                        image,
-                        SlotMoves.NONE,
-                        ClusterLevel.NEWEST,
-                        seen,
-                        terms,
-                        group -> Scrubs.Progress.NONE,
-                        0);
+                        image, SlotMoves.NONE, seen, terms, group -> Scrubs.Progress.NONE, 0);
 
         assertThat(HealthReport.of(image, reports, Optional.empty()).reasons())
                 .map(Reason::remedy)

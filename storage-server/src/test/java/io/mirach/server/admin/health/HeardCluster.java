@@ -2,7 +2,6 @@ package io.mirach.server.admin.health;
 
 import io.mirach.admin.StatusView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
 import io.mirach.raft.LogPosition;
@@ -57,7 +56,6 @@ abstract class HeardCluster {
         return new ClusterReports(
                 image(),
                 SlotMoves.NONE,
-                ClusterLevel.NEWEST,
                 seen,
                 new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nowNanos),
                 group -> scrubs,

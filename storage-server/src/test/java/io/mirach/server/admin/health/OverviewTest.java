@@ -12,7 +12,6 @@ import io.mirach.admin.watch.OverviewView;
 import io.mirach.admin.watch.OverviewView.Work;
 import io.mirach.admin.watch.Problem;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaMove;
 import io.mirach.model.VolumeId;
@@ -217,13 +216,7 @@ class OverviewTest {
         var terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, nanos::get);
         var reports =
                 new ClusterReports(
-                        image,
-                        SlotMoves.NONE,
-                        ClusterLevel.NEWEST,
-                        seen,
-                        terms,
-                        group -> Scrubs.Progress.NONE,
-                        0);
+                        image, SlotMoves.NONE, seen, terms, group -> Scrubs.Progress.NONE, 0);
         return new VolumeHealth(image, reports)
                 .problems(image.volumes().values()).stream()
                         .map(problem -> problem.code() + " " + problem.detail().split(":", 2)[0])

@@ -10,7 +10,6 @@ import io.mirach.admin.HostOrderView.PathView;
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
@@ -166,13 +165,7 @@ class PathFaultTest {
         var terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, nanos::get);
         var reports =
                 new ClusterReports(
-                        image,
-                        SlotMoves.NONE,
-                        ClusterLevel.NEWEST,
-                        seen,
-                        terms,
-                        group -> Scrubs.Progress.NONE,
-                        0);
+                        image, SlotMoves.NONE, seen, terms, group -> Scrubs.Progress.NONE, 0);
 
         assertThat(HealthReport.of(image, reports, Optional.empty()).reasons())
                 .filteredOn(reason -> reason.code().equals("GATEWAY_DOWN"))

@@ -6,7 +6,6 @@ import io.mirach.admin.access.SecurityView;
 import io.mirach.admin.pool.CreatePoolRequest;
 import io.mirach.admin.pool.LevellingView;
 import io.mirach.admin.pool.PoolSettings;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
@@ -72,11 +71,7 @@ class PlacementHealthTest {
     }
 
     private String advice(Layout.Levelling state) {
-        return advice(state, ClusterLevel.MOVES);
-    }
-
-    private String advice(Layout.Levelling state, int level) {
-        return new GrowthAdvice(cluster.image(), cluster.sight(), level)
+        return new GrowthAdvice(cluster.image(), cluster.sight())
                         .items(
                                 Optional.of(
                                         new LevellingView(
@@ -147,8 +142,6 @@ class PlacementHealthTest {
                 .doesNotContain("a quarter");
         cluster.fill(26 * GIB, 0);
         assertThat(advice(Layout.Levelling.ON)).contains("a quarter", "--placement-groups auto");
-        assertThat(advice(Layout.Levelling.ON, ClusterLevel.MOVES - 1))
-                .contains("a quarter", "cluster upgrade");
     }
 
     @Test
@@ -157,8 +150,6 @@ class PlacementHealthTest {
         cluster.fill(13 * GIB, 0);
         volume("spreads", 32 * DISK, "default");
         assertThat(advice(Layout.Levelling.ON)).isEmpty();
-        assertThat(advice(Layout.Levelling.ON, ClusterLevel.MOVES - 1))
-                .contains("no disk is large enough");
         volume("too-much", 64 * DISK, "default");
         assertThat(advice(Layout.Levelling.ON)).contains("no disk is large enough");
     }

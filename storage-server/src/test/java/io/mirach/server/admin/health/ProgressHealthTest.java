@@ -119,13 +119,7 @@ class ProgressHealthTest {
         return HealthReport.of(
                 IMAGE,
                 new ClusterReports(
-                        IMAGE,
-                        SlotMoves.NONE,
-                        ClusterLevel.NEWEST,
-                        seen,
-                        terms,
-                        group -> Scrubs.Progress.NONE,
-                        0),
+                        IMAGE, SlotMoves.NONE, seen, terms, group -> Scrubs.Progress.NONE, 0),
                 Optional.empty());
     }
 
@@ -138,7 +132,7 @@ class ProgressHealthTest {
     }
 
     private ClusterSight sight() {
-        return seen.sight(IMAGE, 0, 0, ClusterLevel.NEWEST);
+        return seen.sight(IMAGE, 0, 0);
     }
 
     @Test

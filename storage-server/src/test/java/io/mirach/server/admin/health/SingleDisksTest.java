@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
@@ -66,7 +65,6 @@ class SingleDisksTest {
     private static final UUID FIRST = dir(3, 0);
 
     private long nowNanos;
-    private int level = ClusterLevel.NEWEST;
     private int maxReplicas = 64;
     private String fileSystem = "";
     private MetaState state = MetaFixtures.after(MetaFixtures.form());
@@ -83,7 +81,7 @@ class SingleDisksTest {
 
                 @Override
                 public ClusterSight sight(ClusterImage image) {
-                    return seen.sight(image, REPLACE_AFTER_MS, 0, level);
+                    return seen.sight(image, REPLACE_AFTER_MS, 0);
                 }
 
                 @Override
@@ -266,7 +264,7 @@ class SingleDisksTest {
 
     private String status() {
         image().nodes().values().forEach(this::beat);
-        return new DiskHealth(image(), level, REPLACE_AFTER_MS)
+        return new DiskHealth(image(), REPLACE_AFTER_MS)
                 .of(new DiskReports(image(), seen, outlook).all()).stream()
                         .map(r -> r.code() + ": " + r.detail() + " -> " + r.remedy())
                         .collect(Collectors.joining("\n"));
@@ -285,15 +283,6 @@ class SingleDisksTest {
     }
 
     @Test
-    void belowTheLevelNothingMovesWithinANode() {
-        level = ClusterLevel.TRUST;
-        assertThat(moves()).isEmpty();
-        states.put(FIRST, State.FAILED);
-        assertThat(moves()).isEmpty();
-        assertThat(status()).endsWith("mirach node add 127.0.0.1:9003 --replace");
-    }
-
-    @Test
     void replicasOfAMissingDiskMoveAfterAWhileUnlessItReturns() {
         states.put(FIRST, State.MISSING);
         assertThat(moves()).isEmpty();
@@ -304,36 +293,6 @@ class SingleDisksTest {
         states.clear();
         assertThat(planned(GroupStep.CancelMove.class)).hasSize(1);
         assertThat(status()).isEmpty();
-    }
-
-    @Test
-    void atLevel4ADiskStaysBelow85PercentWithAllThatIsOnItsWay() {
-        level = ClusterLevel.CHECKS_AT_APPLY;
-        failAndMoveMetaReplica();
-        used.putAll(Map.of(dir(3, 1), 750L, dir(3, 2), 749L, dir(3, 3), 749L));
-        assertThat(targets()).containsExactly(dir(3, 2), dir(3, 3));
-        fileSystem = "shared";
-        assertThat(targets()).containsExactly(dir(3, 2));
-        beginMove();
-        assertThat(targets()).isEmpty();
-        assertThat(status()).contains("below 85 %").endsWith("mirach disk add node-3 PATH");
-    }
-
-    @Test
-    void atLevel4AMoveThatIsGivenUpAt90PercentGoesElsewhere() {
-        level = ClusterLevel.CHECKS_AT_APPLY;
-        failAndMoveMetaReplica();
-        used.put(dir(3, 1), 500L);
-        GroupStep.MoveReplica first = beginMove();
-        assertThat(first.move().to().dataDir()).isEqualTo(dir(3, 1));
-        assertThat(planned(GroupStep.CancelMove.class)).isEmpty();
-        used.put(dir(3, 1), 899L);
-        assertThat(planned(GroupStep.CancelMove.class)).isEmpty();
-        used.put(dir(3, 1), 900L);
-        assertThat(planned(GroupStep.CancelMove.class)).hasSize(1);
-        end(first, false);
-        used.put(dir(3, 1), 500L);
-        assertThat(targets()).containsExactly(dir(3, 2), dir(3, 1), dir(3, 3));
     }
 
     @Test
@@ -379,7 +338,6 @@ class SingleDisksTest {
     @Test
     void aDiskIsRemovedOnlyWhenItIsEmpty() {
         DiskCommand removal = new DiskCommand.RemoveDisk("node-3", FIRST);
-        assertThat(removal.level()).isEqualTo(ClusterLevel.CHECKS_AT_APPLY);
         log(new DiskCommand.DrainDisk("node-3", FIRST, true)).orThrow();
         for (int left = 4; left > 0; left--) {
             assertThat(log(removal).code()).isEqualTo(ErrorCode.CONFLICT);

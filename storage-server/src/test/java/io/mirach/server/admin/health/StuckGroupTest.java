@@ -175,7 +175,7 @@ class StuckGroupTest {
     }
 
     private ClusterSight sight() {
-        return observations.sight(map.image(), 1, System.currentTimeMillis(), ClusterLevel.NEWEST);
+        return observations.sight(map.image(), 1, System.currentTimeMillis());
     }
 
     private PlacementGroup group() {

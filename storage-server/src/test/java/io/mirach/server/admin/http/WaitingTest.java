@@ -8,7 +8,6 @@ import io.javalin.Javalin;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.Shares;
 import io.mirach.server.security.Logouts;
@@ -55,7 +54,6 @@ class WaitingTest {
                                     "node-2",
                                     fresh -> Optional.of(asked),
                                     () -> Optional.of(heard),
-                                    () -> ClusterLevel.NEWEST,
                                     Credentials.NONE,
                                     ForkJoinPool.commonPool())
                             ::pass);

@@ -2,7 +2,6 @@ package io.mirach.server.cluster.observation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Pool;
 import io.mirach.model.Replica;
@@ -97,7 +96,7 @@ class CancelledRepairTest {
     }
 
     private ClusterSight sight() {
-        return seen.sight(cluster.image(), REPLACE_AFTER_MS, 0, ClusterLevel.NEWEST);
+        return seen.sight(cluster.image(), REPLACE_AFTER_MS, 0);
     }
 
     /** Each second, the nodes are heard, and moves are begun and cancelled as planned. */

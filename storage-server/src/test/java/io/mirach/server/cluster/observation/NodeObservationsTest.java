@@ -4,7 +4,6 @@ import static io.mirach.server.TestRecords.nodeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroupId;
@@ -47,7 +46,7 @@ class NodeObservationsTest {
     }
 
     private ClusterSight sight(long replaceAfterMs, long nowMs) {
-        return seen.sight(image, replaceAfterMs, nowMs, ClusterLevel.NEWEST);
+        return seen.sight(image, replaceAfterMs, nowMs);
     }
 
     @Test
@@ -132,8 +131,7 @@ class NodeObservationsTest {
         pass(REPLACE_AFTER_MS + 1);
         ClusterImage without = image.withNodes(Map.of("node-1", MetaFixtures.node(1)));
 
-        assertThat(seen.sight(without, REPLACE_AFTER_MS, 0, ClusterLevel.NEWEST).disks().out())
-                .isEmpty();
+        assertThat(seen.sight(without, REPLACE_AFTER_MS, 0).disks().out()).isEmpty();
         seen.heard(beat);
         assertThat(sight(REPLACE_AFTER_MS, 0).disks().lost()).containsExactly(dir);
 
