@@ -17,7 +17,6 @@ import io.mirach.server.chunk.DamageListener;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.server.store.StoreMemory;
-import io.mirach.server.store.copy.ChangeJournal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
@@ -83,7 +82,6 @@ public class ApplyBenchmark {
         log = new PlainLog(folder.path());
         memory = new StoreMemory(StoreConfig.defaults());
         stores = ChunkStores.open(folder.path().resolve("store"), memory);
-        stores.keepJournals(() -> ChangeJournal.MAX_BYTES);
         machine =
                 new ChunkStateMachine(
                         new UUID(1, 1), stores, new NoDamage(), (group, order, state) -> {});

@@ -14,7 +14,6 @@ import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.server.store.StoreMemory;
-import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.format.LoggedBlock;
@@ -73,7 +72,6 @@ final class StoredVolume implements AutoCloseable {
     StoredVolume(Path dir, int blockCount, StoreConfig config) {
         memory = new StoreMemory(config);
         stores = ChunkStores.open(dir, memory);
-        stores.keepJournals(() -> ChangeJournal.MAX_BYTES);
         store = stores.chunkStore(GROUP);
         store.opened(List.of());
         segment = store.inPlace().newSegment();

@@ -138,11 +138,16 @@ sealed interface ChunkCommand {
         }
     }
 
-    /** Has replicas hash what they hold once this entry is applied. Changes nothing. */
-    record TakeDigest(DigestOrder order) implements ChunkCommand {
+    /**
+     * Has replicas hash what they hold once this entry is applied. Changes nothing.
+     *
+     * @param order empty for a digest of the whole state, which only logs from below level 4 have.
+     *     Nobody waits for that any more
+     */
+    record TakeDigest(Optional<DigestOrder> order) implements ChunkCommand {
         @Override
         public ErrorCode apply(Target to) {
-            return to.takeDigest(order);
+            return order.map(to::takeDigest).orElse(ErrorCode.OK);
         }
     }
 

@@ -48,9 +48,9 @@ import java.util.UUID;
  * 20 open volume on: as 3, u64 snapshot of its parent or 0, base
  * 21 roll back:   as 6, base of the new head
  * 30 resize volume: u64 volume, u64 version, u64 size bytes
- * 31 take digest of a piece: as 8, u32 series, u64 first extent, u32 blocks; level 4
- * 40 to 48: see {@link SlotCommandCodec}; level 6
- * 49 open encrypted volume: as 20, {@link KeyFields}; level 6
+ * 31 take digest of a piece: as 8, u32 series, u64 first extent, u32 blocks. 7 and 8 are only replayed
+ * 40 to 48: see {@link SlotCommandCodec}
+ * 49 open encrypted volume: as 20, {@link KeyFields}
  * base:     u64 snapshot or 0 for none, u64 first layer after the rollback
  * identity: u64 volume, u64 epoch, u8 slot, u64 sequence, u64 lowest unacknowledged, u64 head
  * </pre>
@@ -267,18 +267,19 @@ public final class ChunkCommandCodec {
             case COPY_PARENTS ->
                     new ChunkCommand.CopyParents(
                             new LayerId(in.readLong()), in.readLong(), in.readInt());
-            case TAKE_DIGEST ->
-                    new ChunkCommand.TakeDigest(
-                            new DigestOrder(in.readLong(), List.of(), Optional.empty()));
-            case TAKE_DIGEST_OF_SOME ->
-                    new ChunkCommand.TakeDigest(
-                            new DigestOrder(in.readLong(), readDataDirs(in), Optional.empty()));
+            case TAKE_DIGEST, TAKE_DIGEST_OF_SOME -> {
+                in.skipBytes(Long.BYTES);
+                if (type == TAKE_DIGEST_OF_SOME) {
+                    readDataDirs(in);
+                }
+                yield new ChunkCommand.TakeDigest(Optional.empty());
+            }
             case TAKE_DIGEST_OF_PIECE ->
                     new ChunkCommand.TakeDigest(
-                            new DigestOrder(
-                                    in.readLong(),
-                                    readDataDirs(in),
-                                    Optional.of(
+                            Optional.of(
+                                    new DigestOrder(
+                                            in.readLong(),
+                                            readDataDirs(in),
                                             new DigestPiece(
                                                     in.readInt(), in.readLong(), in.readInt()))));
             case RESIZE_VOLUME ->
@@ -380,22 +381,12 @@ public final class ChunkCommandCodec {
     }
 
     private static void write(ByteBuf out, GroupOrder.TakeDigest digest) {
-        int ofWhole = digest.only().isEmpty() ? TAKE_DIGEST : TAKE_DIGEST_OF_SOME;
-        int type = digest.piece().isPresent() ? TAKE_DIGEST_OF_PIECE : ofWhole;
-        out.writeByte(type).writeLong(digest.id());
-        if (type != TAKE_DIGEST) {
-            out.writeInt(digest.only().size());
-            for (UUID dir : digest.only()) {
-                out.writeLong(dir.getMostSignificantBits())
-                        .writeLong(dir.getLeastSignificantBits());
-            }
+        out.writeByte(TAKE_DIGEST_OF_PIECE).writeLong(digest.id()).writeInt(digest.only().size());
+        for (UUID dir : digest.only()) {
+            out.writeLong(dir.getMostSignificantBits()).writeLong(dir.getLeastSignificantBits());
         }
-        digest.piece()
-                .ifPresent(
-                        piece ->
-                                out.writeInt(piece.series())
-                                        .writeLong(piece.fromExtent())
-                                        .writeInt(piece.blocks()));
+        DigestPiece piece = digest.piece();
+        out.writeInt(piece.series()).writeLong(piece.fromExtent()).writeInt(piece.blocks());
     }
 
     private static List<UUID> readDataDirs(ByteBuf in) {

@@ -47,8 +47,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
                     (layer, block, perExtent) -> store().warm(layer, block, perExtent),
                     (layer, block) -> store().stripes().isRemembered(layer, block),
                     Scheduler::nanoTime);
-    // Read by any thread; replaced by an import.
-    private volatile ChunkStore store;
+    private final ChunkStore store;
     // What readers check against: the newest entry that is applied.
     private volatile GroupTables tables;
     // The tables of an entry that cuts a clone's tie or takes slots away, while it is committed;
@@ -65,7 +64,6 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private final Object applyLock = new Object();
     // Copies from replicas that are ahead. Under applyLock.
     private final AwaitedRepairs awaited = new AwaitedRepairs();
-    private boolean logOpened; // Under applyLock.
     // An entry could not be applied, and what is cached has a part of it. Under applyLock.
     private boolean stopped;
     // By the entry under way.
@@ -81,33 +79,27 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         this.stores = stores;
         this.damageListener = damageListener;
         this.digestListener = digestListener;
-        ChunkStore opened = stores.chunkStore(groupId);
+        this.store = stores.chunkStore(groupId);
         try {
-            use(opened);
+            store.whenBlockDamaged(
+                    e -> damageListener.damaged(groupId, e.layer(), e.block(), e.getMessage()));
+            store.whenUnreadable(why -> damageListener.recordsDamaged(groupId, why));
+            load();
         } catch (RuntimeException e) {
             // What is open cannot be dropped, and the replica not be rebuilt.
-            opened.close();
+            store.close();
             throw e;
         }
     }
 
-    private void use(ChunkStore current) {
-        current.whenBlockDamaged(
-                e -> damageListener.damaged(groupId, e.layer(), e.block(), e.getMessage()));
-        store = current;
-        current.whenUnreadable(
-                why -> {
-                    // A state that an import has replaced is still read until it is closed.
-                    if (store == current) {
-                        damageListener.recordsDamaged(groupId, why);
-                    }
-                });
-        tables = GroupTables.of(current.tables());
-        windows = new WindowCache(current, current.cacheCapacity(WINDOWS_KEPT));
-        answered = new AnsweredWrites(this::tables, windows, current.appliedPosition().index());
-        ExtentCache extents = new ExtentCache(current, current.cacheCapacity(EXTENTS_KEPT));
-        blocks = new BlockWriter(groupId, current, extents, damageListener);
-        changes = new TableChanges(blocks, new TailCut(current, blocks), windows, tables);
+    /** Begins all caches anew. */
+    private void load() {
+        tables = GroupTables.of(store.tables());
+        windows = new WindowCache(store, store.cacheCapacity(WINDOWS_KEPT));
+        answered = new AnsweredWrites(this::tables, windows, store.appliedPosition().index());
+        ExtentCache extents = new ExtentCache(store, store.cacheCapacity(EXTENTS_KEPT));
+        blocks = new BlockWriter(groupId, store, extents, damageListener);
+        changes = new TableChanges(blocks, new TailCut(store, blocks), windows, tables);
         BlockMover mover = new BlockMover(blocks, extents);
         layers = new LayerChanges(changes, blocks, mover);
         slots = new SlotChanges(changes, blocks, mover, windows);
@@ -135,7 +127,6 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     @Override
     public void opened(List<LogSegment> segments) {
         synchronized (applyLock) {
-            logOpened = true;
             store.opened(segments);
         }
     }
@@ -327,7 +318,6 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     public CopyReceiver receiveCopy(byte[] opening, int pageBytes, Executor syncs) {
         CopyReceiver receiver;
         synchronized (applyLock) {
-            stores.discardImport(groupId);
             receiver = store.inPlace().receive(opening, pageBytes, syncs);
         }
         store.checkpoint();
@@ -352,40 +342,22 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
 
     @Override
     public Optional<LogPosition> imported() {
-        return isMixed() ? store.inPlace().finished() : stores.imported(groupId);
+        return isMixed() ? store.inPlace().finished() : Optional.empty();
     }
 
     @Override
     public void install() {
         synchronized (applyLock) {
-            if (isMixed()) {
-                use(store);
-                store.inPlace().install();
-                answered.applied(store.appliedPosition().index());
-            } else {
-                stores.install(groupId, store, this::use);
-            }
-            if (logOpened) {
-                // What was imported lies in no log.
-                store.opened(List.of());
-            }
+            load();
+            store.inPlace().install();
+            answered.applied(store.appliedPosition().index());
             repairAwaited();
         }
     }
 
     @Override
     public LogPosition checkpoint() {
-        while (true) {
-            ChunkStore current = store;
-            try {
-                return current.checkpoint();
-            } catch (StoreException e) {
-                if (current == store) {
-                    throw e;
-                }
-                // Replaced meanwhile, and closed.
-            }
-        }
+        return store.checkpoint();
     }
 
     @Override
@@ -408,7 +380,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         return new StoredCount(store, tables, scope);
     }
 
-    /** The state as it is now, for another replica; for any thread. */
+    /** The state as it is now, to be hashed; for any thread. */
     public StateExport export() {
         return store.export();
     }

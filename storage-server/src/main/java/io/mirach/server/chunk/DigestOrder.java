@@ -2,7 +2,6 @@ package io.mirach.server.chunk;
 
 import io.mirach.protocol.cluster.DigestPiece;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -10,17 +9,15 @@ import java.util.UUID;
  *
  * @param only the data dirs that are to, at the pace of a backfill; empty: all of them, at the pace
  *     of a scrub
- * @param piece empty: the whole state
  */
-public record DigestOrder(long id, List<UUID> only, Optional<DigestPiece> piece) {
+public record DigestOrder(long id, List<UUID> only, DigestPiece piece) {
     public DigestOrder {
         only = List.copyOf(only);
     }
 
     /** Whether nobody waits for an earlier order once this one is given. */
     public boolean replaces(DigestOrder earlier) {
-        return piece.map(DigestPiece::series).equals(earlier.piece.map(DigestPiece::series))
-                && (piece.isEmpty() || only.equals(earlier.only));
+        return piece.series() == earlier.piece.series() && only.equals(earlier.only);
     }
 
     /** Whether the replica in a data dir is meant. */

@@ -9,7 +9,9 @@ import io.mirach.raft.LogPosition;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.maintenance.BackfillMessages.Need;
+import io.mirach.server.metadata.MetaStateCopy;
 import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.store.copy.StatePage;
 import io.mirach.server.store.failure.StoreException;
 import java.io.IOException;
 import java.util.Optional;
@@ -50,7 +52,6 @@ final class BackfillJob {
     // Confined to the dir's thread.
     private int failures;
     private long failedNanos;
-    private long awaitedBytes;
     private long beganNanos;
     private String loggedRound = "";
 
@@ -71,9 +72,7 @@ final class BackfillJob {
         firstAvailable = available.index();
         toldNanos = Scheduler.nanoTime();
         due = true;
-        if (node.copiesInPlace().getAsBoolean()) {
-            SourceLink.to(this, node).ifPresent(this::askNeed);
-        }
+        SourceLink.to(this, node).ifPresent(this::askNeed);
     }
 
     private void askNeed(SourceLink source) {
@@ -172,18 +171,30 @@ final class BackfillJob {
     private LogPosition copy(SourceLink source, Executor syncs) throws IOException {
         Optional<MetadataStateMachine> meta = dir.metaGroup(group);
         if (meta.isPresent()) {
-            return new CopyBeside(this, source).of(meta.get());
+            return copyMap(source, meta.get());
         }
         ChunkStateMachine machine = dir.chunkMachine(group).orElseThrow(BackfillJob::gone);
         CopyControl raft = dir.host().copyControl(group).orElseThrow(BackfillJob::gone);
-        if (raft.isMixed() || node.copiesInPlace().getAsBoolean()) {
-            return new CopyInPlace(this, source, machine, raft, syncs).run();
-        }
-        if (!dir.space().takes(awaitedBytes)) {
-            throw awaitSpace(awaitedBytes);
-        }
-        awaitedBytes = 0;
-        return new CopyBeside(this, source).of(dir.stores().importOf(group));
+        return new CopyInPlace(this, source, machine, raft, syncs).run();
+    }
+
+    /** Brings the meta group's whole state beside the one in use, for Raft to install. */
+    private static LogPosition copyMap(SourceLink source, MetadataStateMachine meta) {
+        LogPosition position = source.openMap();
+        MetaStateCopy.Decoder copy = new MetaStateCopy.Decoder();
+        byte[] from = new byte[0];
+        do {
+            source.askForPage(from);
+            StatePage page = source.page();
+            try {
+                copy.add(page.entries());
+                from = page.next();
+            } finally {
+                page.entries().release();
+            }
+        } while (from.length > 0);
+        meta.offer(copy.end(position));
+        return position;
     }
 
     /** Returns whether the reason is news. */
@@ -243,12 +254,6 @@ final class BackfillJob {
         if (mustGiveWay.test(this)) {
             throw new CancellationException();
         }
-    }
-
-    /** No second copy is begun until the disk takes so much. */
-    MirachException awaitSpace(long bytes) {
-        awaitedBytes = bytes;
-        return notYet("a second copy would fill its disk beyond 90 %");
     }
 
     static MirachException gone() {

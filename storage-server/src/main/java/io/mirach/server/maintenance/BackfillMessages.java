@@ -25,11 +25,11 @@ final class BackfillMessages {
     private BackfillMessages() {}
 
     /**
-     * BACKFILL_OPEN: hold a group's state as it is now. Answered with {@link Opened}.
+     * BACKFILL_OPEN: hold the meta group's state as it is now. Answered with {@link Opened}.
      *
      * @param source the data dir of the receiver that leads the group
      * @param replica the data dir that is brought up
-     * @param since extents that changed after this entry are wanted; -1 for all
+     * @param since always -1; 0.6.0 refuses the message without it
      */
     record Open(UUID source, UUID raftGroupId, UUID replica, long since) {
         Open {
@@ -40,7 +40,7 @@ final class BackfillMessages {
     }
 
     /**
-     * @param blocks how many blocks are to come
+     * @param blocks always 0; 0.6.0 refuses the message without it
      */
     record Opened(long session, LogPosition position, long blocks) {
         Opened {
@@ -81,8 +81,7 @@ final class BackfillMessages {
      * @param copies the other voters that take its writes
      * @param urgent whether it has no majority without the replica
      * @param syncMs of the leader's disk
-     * @param unbraked whether the leader refuses to slow the group's writes; empty from older
-     *     releases
+     * @param unbraked whether the leader refuses to slow the group's writes
      */
     record Need(int copies, boolean urgent, long syncMs, Optional<Boolean> unbraked) {
         static final Need UNKNOWN = new Need(Integer.MAX_VALUE, false, 0, Optional.empty());

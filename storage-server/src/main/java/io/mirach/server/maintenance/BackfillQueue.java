@@ -2,11 +2,9 @@ package io.mirach.server.maintenance;
 
 import io.mirach.raft.LogPosition;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
-import io.mirach.server.store.failure.FailingJobs;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -25,8 +23,6 @@ import org.slf4j.LoggerFactory;
 final class BackfillQueue {
     private static final Logger LOG = LoggerFactory.getLogger(BackfillQueue.class);
     private static final long SWEEP_SECONDS = 30;
-    // An import that nobody has asked for so long is of a replica that caught up otherwise.
-    private static final long UNNEEDED_SECONDS = 600;
 
     private final Backfills.Dir dir;
     private final Backfills.Node node;
@@ -40,7 +36,6 @@ final class BackfillQueue {
         this.node = node;
         this.thread = Backfills.threads("backfill", dir, 1);
         this.syncs = Backfills.threads("backfill-sync", dir, 1);
-        dir.stores().importing().forEach(this::job);
         // The first heartbeat has to say which are mixed.
         dir.host().groups().forEach(this::job);
         thread.scheduleWithFixedDelay(this::sweep, SWEEP_SECONDS, SWEEP_SECONDS, TimeUnit.SECONDS);
@@ -105,21 +100,6 @@ final class BackfillQueue {
     }
 
     private void sweep() {
-        FailingJobs.Job sweeping = dir.stores().failingJobs().job("deleting unused copies");
-        try {
-            Set<UUID> importing = dir.stores().importing();
-            jobs.values()
-                    .removeIf(
-                            job ->
-                                    importing.contains(job.group)
-                                            ? !job.wasToldWithin(UNNEEDED_SECONDS)
-                                                    && CopyBeside.discard(dir, job.group)
-                                            : !job.wasToldWithin(SWEEP_SECONDS));
-            sweeping.succeeded();
-        } catch (RuntimeException e) {
-            // A task that throws is not run again.
-            LOG.warn("an import that nobody needs is still in data dir {}", dir.dataDir(), e);
-            sweeping.failed(e);
-        }
+        jobs.values().removeIf(job -> !job.wasToldWithin(SWEEP_SECONDS));
     }
 }

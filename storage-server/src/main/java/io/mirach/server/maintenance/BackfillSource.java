@@ -21,7 +21,6 @@ import io.mirach.server.maintenance.BackfillMessages.RoundOpened;
 import io.mirach.server.maintenance.SourceSession.Pages;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.copy.CopySource;
-import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.copy.StatePage;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
@@ -191,7 +190,7 @@ final class BackfillSource {
             makeWay(Need.of(log.status(), replica, 0).rank());
         }
         // First: finding out what changed may take longer than the log is kept.
-        LogPin pin = log.pin(log.applied().index(), () -> dir.space().freeBytes() / 2);
+        LogPin pin = log.pin(log.applied().index(), () -> dir.freeBytes() / 2);
         try {
             return JsonBody.encode(reading(group, () -> begin.apply(log, pin)), allocator);
         } catch (RuntimeException e) {
@@ -252,28 +251,17 @@ final class BackfillSource {
     }
 
     private Opened begin(Open order, ReplicatedLog<?> log, LogPin pin) {
-        Optional<MetadataStateMachine> meta = dir.metaGroup(log.groupId());
-        if (meta.isPresent()) {
-            MapExport map = new MapExport(meta.get().export());
-            Pages pages = new Pages(from -> map.read(from, PAGE_BYTES, allocator), () -> {});
-            return new Opened(
-                    add(new SourceSession(log, order.replica(), pages, pin)), map.position(), 0);
-        }
-        StateExport state = machine(log.groupId()).export();
-        Pages pages =
-                new Pages(
-                        from -> state.read(from, order.since(), PAGE_BYTES, allocator),
-                        state::close);
-        try {
-            long blocks = state.countBlocks(order.since());
-            return new Opened(
-                    add(new SourceSession(log, order.replica(), pages, pin)),
-                    state.position(),
-                    blocks);
-        } catch (RuntimeException e) {
-            state.close();
-            throw e;
-        }
+        MetadataStateMachine meta =
+                dir.metaGroup(log.groupId())
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                ErrorCode.CONFLICT,
+                                                "placement groups are only copied in place"));
+        MapExport map = new MapExport(meta.export());
+        Pages pages = new Pages(from -> map.read(from, PAGE_BYTES, allocator), () -> {});
+        return new Opened(
+                add(new SourceSession(log, order.replica(), pages, pin)), map.position(), 0);
     }
 
     private <T> T reading(UUID group, Supplier<T> work) {

@@ -1,7 +1,6 @@
 package io.mirach.server.maintenance;
 
 import io.mirach.client.transport.NodeRequests;
-import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
@@ -32,9 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 
 /**
  * Brings up the replicas of this node that their leaders' logs cannot help, and gives the state of
@@ -64,16 +61,8 @@ public final class Backfills implements AutoCloseable {
         /** The group's replica, if it is the meta group. */
         Optional<MetadataStateMachine> metaGroup(UUID raftGroupId);
 
-        /** Blocks. */
-        Space space();
-    }
-
-    /** Of a data dir's disk, as {@code df} counts it. */
-    public record Space(long usedBytes, long freeBytes) {
-        /** Whether it would stay below 90 %. */
-        boolean takes(long bytes) {
-            return 10 * (usedBytes + bytes) < 9 * (usedBytes + freeBytes);
-        }
+        /** Of its disk, as {@code df} counts them. Blocks. */
+        long freeBytes();
     }
 
     /**
@@ -84,7 +73,6 @@ public final class Backfills implements AutoCloseable {
     record Node(
             NodeRequests channel,
             Function<UUID, Optional<String>> addressOfDataDir,
-            BooleanSupplier copiesInPlace,
             CopyPace.Limit limit,
             ByteBufAllocator allocator) {}
 
@@ -94,20 +82,17 @@ public final class Backfills implements AutoCloseable {
     private final Map<Dir, Sides> dirs = new ConcurrentHashMap<>();
 
     /**
-     * @param level that this node's data dirs have noted
      * @param bytesPerSecond see {@link CopyPace.Limit}
      */
     public Backfills(
             NodeRequests channel,
             Function<UUID, Optional<String>> addressOfDataDir,
-            IntSupplier level,
             long bytesPerSecond,
             ByteBufAllocator allocator) {
         this.node =
                 new Node(
                         channel,
                         addressOfDataDir,
-                        () -> level.getAsInt() >= ClusterLevel.CHECKS_AT_APPLY,
                         new CopyPace.Limit(bytesPerSecond, dirs::size),
                         allocator);
     }

@@ -18,7 +18,6 @@ import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,9 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Proves that a new replica holds what a voter holds. One that does not is called suspect, so it is
- * rebuilt once more. The map says which replicas are unproven, and how far they are compared. Below
- * level 4 a certificate is good for as long as this node leads. On the meta leader. Thread-safe;
- * never blocks.
+ * rebuilt once more. The map says which replicas are unproven, and how far they are compared. On
+ * the meta leader. Thread-safe; never blocks.
  */
 public final class Certification {
     private static final Logger LOG = LoggerFactory.getLogger(Certification.class);
@@ -56,7 +54,6 @@ public final class Certification {
     private final NodeObservations observations;
     private final ProofLedger ledger;
     private final LongSupplier nanoTime;
-    private final Set<Key> certified = ConcurrentHashMap.newKeySet();
     // Each completes with the time of its end.
     private final Map<Key, CompletableFuture<Long>> underWay = new ConcurrentHashMap<>();
 
@@ -80,15 +77,9 @@ public final class Certification {
      */
     public CompletableFuture<Void> certify(
             PlacementGroup group, Replica voter, Replica learner, boolean early) {
-        if (!ledger.isInForce()) {
-            Key key = new Key(group.raftGroupId(), learner.dataDir());
-            return certified.contains(key)
-                    ? CompletableFuture.completedFuture(null)
-                    : compare(group, voter, learner, false).thenRun(() -> certified.add(key));
-        }
         Optional<Proof> proof = Proofs.of(group).certification(learner.dataDir());
         if (proof.isEmpty()) {
-            // It was made before the level was raised.
+            // Data from below level 4 has learners without a proof in the map.
             return rebuilt(group.id(), group.raftGroupId(), learner.dataDir())
                     .thenCompose(noted -> notYet(learner));
         }
@@ -220,14 +211,6 @@ public final class Certification {
 
     /** A data dir has a new replica. It must not join its group before this completes. */
     public CompletableFuture<Void> rebuilt(PlacementGroupId group, UUID raftGroupId, UUID dataDir) {
-        certified.remove(new Key(raftGroupId, dataDir));
-        return ledger.isInForce()
-                ? ledger.rebuilt(group, raftGroupId, dataDir)
-                : CompletableFuture.completedFuture(null);
-    }
-
-    /** This node has begun to lead the meta group. */
-    public void begin() {
-        certified.clear();
+        return ledger.rebuilt(group, raftGroupId, dataDir);
     }
 }

@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Compares replicas for certifications, scrubs and {@code pg verify}, on the meta leader: in
- * pieces, from where the map says; below level 4 as a whole. Thread-safe; never blocks.
+ * pieces, from where the map says. Thread-safe; never blocks.
  */
 public final class Comparisons {
     /** The system property by which tests have small groups compared in many pieces. */
@@ -61,9 +61,6 @@ public final class Comparisons {
      * begun.
      */
     public synchronized CompletableFuture<Long> verify(PlacementGroup group) {
-        if (!ledger.isInForce()) {
-            return verification.begin(group);
-        }
         Comparison run =
                 verifications(group).stream()
                         .filter(each -> !each.view().settled() && ledger.isCurrent(each.group))
@@ -119,9 +116,6 @@ public final class Comparisons {
      */
     public CompletableFuture<VerificationView> scrub(
             PlacementGroup group, Consumer<VerificationView> progress) {
-        if (!ledger.isInForce()) {
-            return verification.scrub(group, progress);
-        }
         Proof proof =
                 Proofs.ofMembers(group, Proof.Kind.SCRUB)
                         .orElseGet(
@@ -146,10 +140,8 @@ public final class Comparisons {
                                 return found.view();
                             });
         }
-        return Proofs.of(group)
-                .certification(rebuilt.dataDir())
-                .map(proof -> start(group, both, proof, view -> {}).outcome)
-                .orElseGet(() -> verification.compare(group, both));
+        Proof proof = Proofs.of(group).certification(rebuilt.dataDir()).orElseThrow();
+        return start(group, both, proof, view -> {}).outcome;
     }
 
     private Proof fromStart(PlacementGroup group, Proof.Kind kind, long order) {

@@ -99,7 +99,7 @@ final class DigestJob {
      */
     boolean lacksSpace() {
         WriteGate now = gate.get();
-        if (order.urgent() && order.piece().isPresent()) {
+        if (order.urgent()) {
             return now == WriteGate.WAIT && piece.isEmpty() && !isOfRecords();
         }
         return !now.admitsWrites();
@@ -117,13 +117,13 @@ final class DigestJob {
 
     /** No shorter piece could replace such a one, so only its waits for a turn are limited. */
     void tookTurn(long nowNanos) {
-        if (order.piece().filter(each -> each.blocks() <= Comparison.MIN_BLOCKS).isPresent()) {
+        if (order.piece().blocks() <= Comparison.MIN_BLOCKS) {
             heldSinceNanos = nowNanos;
         }
     }
 
     private boolean isOfRecords() {
-        return order.piece().equals(Optional.of(DigestPiece.RECORDS));
+        return order.piece().equals(DigestPiece.RECORDS);
     }
 
     /** Does not wait for a step. */
@@ -160,7 +160,7 @@ final class DigestJob {
                         String.valueOf(e.getMessage()),
                         OptionalLong.empty());
             }
-            // Closed, or replaced by an imported state; or its disk fails.
+            // The replica was closed, or its disk fails.
             giveUp(String.valueOf(e.getMessage()));
             state.job(JOB).failed(e);
         } catch (RuntimeException e) {
@@ -173,14 +173,10 @@ final class DigestJob {
 
     private void hash(ByteBufAllocator allocator) {
         if (piece.isEmpty()) {
-            if (order.piece().map(DigestPiece::fromExtent).orElse(0L) == 0) {
-                totalBlocks = state.countBlocks(-1);
+            if (order.piece().fromExtent() == 0) {
+                totalBlocks = state.countBlocks();
             }
-            piece =
-                    Optional.of(
-                            order.piece()
-                                    .map(named -> StatePiece.of(state, named))
-                                    .orElseGet(() -> StatePiece.whole(state)));
+            piece = Optional.of(StatePiece.of(state, order.piece()));
         }
         StatePiece pages = piece.get();
         if (pages.hasMore()) {
@@ -197,10 +193,7 @@ final class DigestJob {
         if (pages.nextExtent() == Proof.Cursor.END) {
             state.job(JOB).succeeded();
         }
-        OptionalLong next =
-                order.piece().isPresent()
-                        ? OptionalLong.of(pages.nextExtent())
-                        : OptionalLong.empty();
+        OptionalLong next = OptionalLong.of(pages.nextExtent());
         if (damagedBlocks == 0) {
             tell(ReplicaDigest.State.DONE, digest.end(), "", next);
         } else {
@@ -211,7 +204,7 @@ final class DigestJob {
 
     /** A replica that is being certified has only just written its own records. */
     private boolean beginsScrub() {
-        return !order.urgent() && order.piece().map(DigestPiece::fromExtent).orElse(0L) == 0;
+        return !order.urgent() && order.piece().fromExtent() == 0;
     }
 
     private void damaged(DamagedBlockException found) {

@@ -1,6 +1,5 @@
 package io.mirach.server.maintenance;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proof;
@@ -19,8 +18,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Keeps the cursors of comparisons in the map. A method's group is as the map had it when the
- * comparison began or went on. Thread-safe; never blocks.
+ * Keeps the cursors of comparisons in the map. Callers pass a group as it was when their comparison
+ * began or resumed, so a cursor from before a rebuild is refused. Thread-safe; never blocks.
  */
 public final class ProofLedger {
     private final Supplier<MetaState> state;
@@ -38,11 +37,6 @@ public final class ProofLedger {
         this.state = state;
         this.leads = leads;
         this.metaLog = metaLog;
-    }
-
-    /** Whether the cluster's level has pieces. */
-    boolean isInForce() {
-        return state.get().level().inForce() >= ClusterLevel.CHECKS_AT_APPLY;
     }
 
     /** Whether this node still leads, and none of the group's replicas was rebuilt since. */

@@ -5,6 +5,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.maintenance.BackfillMessages.AskNeed;
 import io.mirach.server.maintenance.BackfillMessages.Close;
@@ -69,11 +70,12 @@ final class SourceLink implements AutoCloseable {
                 .thenApply(body -> JsonBody.decode(body, Need.class));
     }
 
-    Opened open(long since) {
-        send(Opcode.BACKFILL_OPEN, new Open(leader, job.group, job.dir.dataDir(), since));
+    /** Returns the position of the state that the pages bring. */
+    LogPosition openMap() {
+        send(Opcode.BACKFILL_OPEN, new Open(leader, job.group, job.dir.dataDir(), -1));
         Opened opened = JsonBody.decode(next(), Opened.class);
         session = OptionalLong.of(opened.session());
-        return opened;
+        return opened.position();
     }
 
     /** Of a copy in place, which loses nothing when it turns to a new leader. */

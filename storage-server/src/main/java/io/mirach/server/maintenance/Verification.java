@@ -33,8 +33,6 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -43,16 +41,15 @@ import java.util.function.Supplier;
 
 /**
  * Has the replicas of a placement group hash their states as of one entry, and compares: one piece
- * of a {@link Comparison}, or below level 4 the whole. Thread-safe; never blocks.
+ * of a {@link Comparison}. Thread-safe; never blocks.
  */
 public final class Verification {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     // What a double holds exactly: some readers of JSON keep no more.
     private static final long MAX_ID = 1L << 53;
     private static final long FIRST_LOOK_MS = 100;
-    private static final long LAST_LOOK_MS = 2_000;
     // The disks are idle from the end of a piece until it is seen.
-    private static final long LAST_LOOK_AT_PIECE_MS = 400;
+    private static final long LAST_LOOK_MS = 400;
     // So long followers may know nothing of an order that their leader has applied.
     private static final long UNHEARD_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
     // So long a replica that is behind may stand still.
@@ -63,7 +60,6 @@ public final class Verification {
     private final NodeObservations seen;
     private final GroupOrders orders;
     private final ScheduledExecutorService thread;
-    private final Map<PlacementGroupId, Watch> underWay = new ConcurrentHashMap<>();
 
     /**
      * @param thread where a proof that takes long is looked at again; not closed here
@@ -100,50 +96,9 @@ public final class Verification {
         }
     }
 
-    /**
-     * Has all members hash, unless they are about it already: a newer order would take the place of
-     * the one before. Completes with the id of the order, once the leader has begun.
-     */
-    CompletableFuture<Long> begin(PlacementGroup group) {
-        Watch before = underWay.get(group.id());
-        if (before == null) {
-            return ofAll(group).id;
-        }
-        // All may be done with it, and a replica have changed since, without its having been seen.
-        return before.id
-                .thenCompose(id -> look(group, id))
-                .thenCompose(
-                        view -> {
-                            if (view.settled()) {
-                                underWay.remove(group.id(), before);
-                            }
-                            return ofAll(group).id;
-                        });
-    }
-
     /** Completes, never with a failure, with what the members' nodes say. */
     CompletableFuture<VerificationView> look(PlacementGroup group, long id) {
         return look(group, group.replicaSet().replicas(), id, false).thenApply(Outcome::view);
-    }
-
-    /**
-     * Has all members hash what they hold, as {@link #begin}, and looks until they are done, or
-     * until those that are not have stood still for a minute.
-     *
-     * @param progress told now and then, on any thread
-     */
-    CompletableFuture<VerificationView> scrub(
-            PlacementGroup group, Consumer<VerificationView> progress) {
-        Watch watch = ofAll(group);
-        watch.listeners.add(progress);
-        return watch.outcome.thenApply(Outcome::view);
-    }
-
-    /** As {@link #scrub}, of these replicas only, and as fast as a replica may be brought up. */
-    CompletableFuture<VerificationView> compare(PlacementGroup group, List<Replica> replicas) {
-        Watch watch = new Watch(group, replicas, Optional.empty());
-        watch.begin(replicas.stream().map(Replica::dataDir).toList());
-        return watch.outcome.thenApply(Outcome::view);
     }
 
     /** See {@link Comparison.Pieces}. */
@@ -153,8 +108,7 @@ public final class Verification {
             boolean urgent,
             DigestPiece piece,
             Consumer<VerificationView> progress) {
-        Watch watch = new Watch(group, replicas, Optional.of(piece));
-        watch.listeners.add(progress);
+        Watch watch = new Watch(group, replicas, piece, progress);
         watch.begin(urgent ? replicas.stream().map(Replica::dataDir).toList() : List.of());
         return watch.outcome;
     }
@@ -163,34 +117,27 @@ public final class Verification {
         return Scheduler.random().nextLong(1, MAX_ID);
     }
 
-    private Watch ofAll(PlacementGroup group) {
-        Watch mine = new Watch(group, group.replicaSet().replicas(), Optional.empty());
-        Watch first = underWay.putIfAbsent(group.id(), mine);
-        if (first != null) {
-            return first;
-        }
-        mine.outcome.whenComplete((view, failure) -> underWay.remove(group.id(), mine));
-        mine.begin(List.of());
-        return mine;
-    }
-
     /** Orders a digest, and looks again and again, each time once the look before has ended. */
     private final class Watch {
         private final PlacementGroup group;
         private final List<Replica> replicas;
-        private final Optional<DigestPiece> piece;
-        private final List<Consumer<VerificationView>> listeners = new CopyOnWriteArrayList<>();
-        private final CompletableFuture<Long> id = new CompletableFuture<>();
+        private final DigestPiece piece;
+        private final Consumer<VerificationView> progress;
         private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         // One look at a time.
         private Optional<VerificationView> last = Optional.empty();
         private long movedNanos = Scheduler.nanoTime();
         private long pauseMs = FIRST_LOOK_MS;
 
-        Watch(PlacementGroup group, List<Replica> replicas, Optional<DigestPiece> piece) {
+        Watch(
+                PlacementGroup group,
+                List<Replica> replicas,
+                DigestPiece piece,
+                Consumer<VerificationView> progress) {
             this.group = group;
             this.replicas = replicas;
             this.piece = piece;
+            this.progress = progress;
         }
 
         void begin(List<UUID> only) {
@@ -199,10 +146,8 @@ public final class Verification {
                     .whenComplete(
                             (begun, failure) -> {
                                 if (failure == null) {
-                                    id.complete(drawn);
                                     lookLater(drawn);
                                 } else {
-                                    id.completeExceptionally(failure);
                                     outcome.completeExceptionally(failure);
                                 }
                             });
@@ -210,8 +155,7 @@ public final class Verification {
 
         /** Only {@code pg verify} reports lost blocks. A scrub or certification would never end. */
         private boolean passesLost() {
-            return piece.filter(each -> each.series() != Comparison.series(Proof.Kind.VERIFICATION))
-                    .isPresent();
+            return piece.series() != Comparison.series(Proof.Kind.VERIFICATION);
         }
 
         private void lookLater(long order) {
@@ -226,8 +170,7 @@ public final class Verification {
                 outcome.completeExceptionally(
                         new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e));
             }
-            pauseMs =
-                    Math.min(2 * pauseMs, piece.isPresent() ? LAST_LOOK_AT_PIECE_MS : LAST_LOOK_MS);
+            pauseMs = Math.min(2 * pauseMs, LAST_LOOK_MS);
         }
 
         private void seen(long order, Outcome found) {
@@ -238,7 +181,7 @@ public final class Verification {
                 movedNanos = now;
             }
             last = Optional.of(view);
-            listeners.forEach(listener -> listener.accept(view));
+            progress.accept(view);
             boolean unheard =
                     now - movedNanos < UNHEARD_LIMIT_NANOS
                             && view.replicas().stream().allMatch(r -> r.state() == State.UNKNOWN);

@@ -100,7 +100,6 @@ final class MetaLeadership implements Outlook {
         }
         term = change.term();
         observations.begin();
-        certification.begin();
         scrubs.begin();
         missedDeletions.begin();
         terms.begin();

@@ -75,7 +75,6 @@ final class ReplicaServices {
                 new Backfills(
                         links.connections()::request,
                         links::addressOfDataDir,
-                        level,
                         config.replication().backfillBytesPerSecond(),
                         ByteBufAllocator.DEFAULT);
         this.digests =

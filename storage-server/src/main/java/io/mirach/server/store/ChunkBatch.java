@@ -73,7 +73,7 @@ public final class ChunkBatch implements AutoCloseable {
         this.store = store;
         this.handle = handle;
         this.stripes = stripes;
-        this.runs = new NewRuns(store::isAtLevel4);
+        this.runs = new NewRuns();
         this.cached = cached;
         this.extents = extents;
         this.version = version;
@@ -126,10 +126,10 @@ public final class ChunkBatch implements AutoCloseable {
      * Lets a block of one layer lie where that of another does, so that nothing is copied.
      *
      * @param isHeld see {@link #putLoggedBlock}
-     * @return false if it has no place, or the data dir is below level 4
+     * @return false if it has no place
      */
     public boolean share(LayerId from, LayerId to, long block, boolean isHeld) {
-        LoggedBlock place = store.isAtLevel4() ? stripes.place(from.value(), block) : null;
+        LoggedBlock place = stripes.place(from.value(), block);
         if (place != null) {
             putPlace(to, block, place, isHeld);
             stripes.shares(to.value(), block, place.segment());

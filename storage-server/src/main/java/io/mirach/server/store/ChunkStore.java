@@ -87,7 +87,6 @@ public final class ChunkStore implements AutoCloseable {
     private final ColumnFamily family;
     private final GroupPosition position;
     private final StoreMemory memory;
-    private final LongSupplier journalBytes;
     private final FreeSpace freeSpace;
     private final DiskCleaner disk;
     private final GarbageCollection garbage;
@@ -120,7 +119,6 @@ public final class ChunkStore implements AutoCloseable {
             StoreMemory memory,
             LongSupplier journalBytes) {
         this.memory = memory;
-        this.journalBytes = journalBytes;
         this.family = family;
         this.freeSpace = disk.freeSpace();
         this.garbage = new GarbageCollection(family, freeSpace, disk.reclaimer());
@@ -139,8 +137,7 @@ public final class ChunkStore implements AutoCloseable {
                 new ChangedRegions(memory.cacheCapacity(REGIONS_KEPT), Scheduler::nanoTime);
         this.rewrites = disk.rewrites();
         var quiet = memory.config().defragmentAfter();
-        this.defragmenter =
-                new Defragmenter(family, changedRegions, moves, freeSpace, this::isAtLevel4, quiet);
+        this.defragmenter = new Defragmenter(family, changedRegions, moves, freeSpace, quiet);
         var journal = new ChangeJournal(family, position.applied().index(), journalBytes);
         this.inPlace = new InPlaceCopy(this, family, position, segments, cleaner, journal);
         this.records = new RecordReader(family);
@@ -213,8 +210,7 @@ public final class ChunkStore implements AutoCloseable {
 
     /** Of the blocks that a merge would have to copy; see {@link ChunkBatch#share}. */
     public long unshareableBytes() {
-        return family.property("rocksdb.live-blob-file-size")
-                + (isAtLevel4() ? 0 : cleaner.bytes());
+        return family.property("rocksdb.live-blob-file-size");
     }
 
     GarbageCollection garbage() {
@@ -224,11 +220,6 @@ public final class ChunkStore implements AutoCloseable {
     /** Of the disk, which all groups of the data dir share. */
     public FreeSpace freeSpace() {
         return freeSpace;
-    }
-
-    /** Whether the data dir is marked for level 4, with which journals begin; never blocks. */
-    boolean isAtLevel4() {
-        return journalBytes.getAsLong() > 0;
     }
 
     /** What commits deleted. */
@@ -443,7 +434,7 @@ public final class ChunkStore implements AutoCloseable {
         return inPlace;
     }
 
-    /** The state as it is now, to be read by another replica. */
+    /** The state as it is now, to be hashed. */
     public StateExport export() {
         return new StateExport(family, segments);
     }

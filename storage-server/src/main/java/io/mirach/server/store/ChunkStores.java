@@ -2,7 +2,7 @@ package io.mirach.server.store;
 
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.LogPosition;
-import io.mirach.server.store.copy.StateImport;
+import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.failure.FailingJobs;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.failure.StoreFailureListener;
@@ -23,15 +23,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -65,10 +62,9 @@ public final class ChunkStores implements AutoCloseable {
     private final UnreadableFamilies unreadable;
     private final BackgroundFailures failures;
     private final StoreMemory memory;
-    private volatile LongSupplier journalBytes = () -> 0;
+    private volatile LongSupplier journalBytes = () -> ChangeJournal.MAX_BYTES;
     // Under this.
     private GroupFamilies families;
-    private final Map<UUID, StateImport> imports = new HashMap<>();
     // By column family name, RocksDB's own default one included. Under this.
     private final Map<String, ColumnFamilyHandle> handles = new TreeMap<>();
     private final Map<String, ColumnFamily> open = new TreeMap<>();
@@ -126,7 +122,7 @@ public final class ChunkStores implements AutoCloseable {
 
     private void dropLeftovers(List<String> names) throws IOException {
         for (String name : names) {
-            // A process that died between two steps has left them.
+            // Left by a process that died between two steps, or an import that was not installed.
             if (name.startsWith(CHUNK_PREFIX)
                     && !families.isUsed(name.substring(CHUNK_PREFIX.length()))) {
                 drop(name, handles.remove(name));
@@ -175,10 +171,10 @@ public final class ChunkStores implements AutoCloseable {
     }
 
     /**
-     * Sets the size of the change journals of stores that are opened from now on. While it is 0,
-     * none is begun. Each entry asks again, so it must not block.
+     * Sets the size of the change journals of stores that are opened from now on. Each entry asks
+     * again, so it must not block.
      */
-    public void keepJournals(LongSupplier maxBytes) {
+    public void limitJournals(LongSupplier maxBytes) {
         journalBytes = maxBytes;
     }
 
@@ -234,67 +230,9 @@ public final class ChunkStores implements AutoCloseable {
         }
     }
 
-    /**
-     * The state of a placement group that is being brought here beside the one in use; empty, if it
-     * was not begun before. Always the same object until it is installed or discarded.
-     */
-    public synchronized StateImport importOf(UUID groupId) {
-        StateImport begun = imports.get(groupId);
-        if (begun == null) {
-            if (families.importing(groupId).isEmpty()) {
-                families = families.withImport(groupId);
-            }
-            String name = CHUNK_PREFIX + families.importing(groupId).orElseThrow();
-            begun = new StateImport(open(name));
-            imports.put(groupId, begun);
-        }
-        return begun;
-    }
-
-    /** The groups of which something was imported and not installed. */
-    public synchronized Set<UUID> importing() {
-        return families.importing();
-    }
-
-    /** The position of an import that is whole and waits to be installed. */
-    public synchronized Optional<LogPosition> imported(UUID groupId) {
-        return families.importing(groupId).isEmpty() ? Optional.empty() : importOf(groupId).whole();
-    }
-
     /** Where the state in use began; {@link LogPosition#NONE} unless imported or handed over. */
     public synchronized LogPosition importedAt(UUID groupId) {
         return families.current(groupId).base();
-    }
-
-    /**
-     * Puts the import, which is whole, in the place of the state in use, whose store is closed and
-     * deleted soon. Durable when it returns; a crash leaves the one or the other.
-     *
-     * @param before the store of the state in use
-     * @param replace puts the new state in its place; only then is the one before closed, so
-     *     whoever finds it closed finds the new one
-     */
-    public synchronized void install(
-            UUID groupId, ChunkStore before, Consumer<ChunkStore> replace) {
-        LogPosition position =
-                imported(groupId)
-                        .orElseThrow(
-                                () -> new StoreException("no import of " + groupId + " is whole"));
-        String nameBefore = CHUNK_PREFIX + families.current(groupId).name();
-        imports.remove(groupId).close();
-        families = families.installed(groupId, position);
-        replace.accept(chunkStore(groupId));
-        // Whoever installs must not wait for what is under way in it, nor for its files.
-        reclaimer.submit(nameBefore, () -> dropLater(nameBefore, before));
-    }
-
-    private void dropLater(String name, ChunkStore store) {
-        store.close();
-        synchronized (this) {
-            if (!closed) {
-                drop(name, handles.remove(name));
-            }
-        }
     }
 
     /**
@@ -308,7 +246,6 @@ public final class ChunkStores implements AutoCloseable {
         if (families.isMoved(to)) {
             return;
         }
-        discardImport(from);
         if (!handles.containsKey(CHUNK_PREFIX + families.current(from).name())) {
             throw new StoreException("there is no state of " + from + " in " + dir);
         }
@@ -319,19 +256,6 @@ public final class ChunkStores implements AutoCloseable {
             position = store.durablePosition();
         }
         families = families.handedOver(from, to, position);
-    }
-
-    /** Forgets what was imported of a group, if anything was. */
-    public synchronized void discardImport(UUID groupId) {
-        families.importing(groupId)
-                .ifPresent(
-                        importing -> {
-                            importOf(groupId).close();
-                            imports.remove(groupId);
-                            families = families.withoutImport(groupId);
-                            String name = CHUNK_PREFIX + importing;
-                            drop(name, handles.remove(name));
-                        });
     }
 
     /** The state of the meta group; empty, and durably there, if it is new. One at a time. */
@@ -351,7 +275,6 @@ public final class ChunkStores implements AutoCloseable {
      */
     public synchronized void drop(UUID groupId) {
         requireOpen();
-        discardImport(groupId);
         String chunks = CHUNK_PREFIX + families.current(groupId).name();
         for (String name : List.of(chunks, META_PREFIX + groupId)) {
             if (open.containsKey(name)) {

@@ -26,13 +26,12 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Writes what lives in segments that are to go into new ones. Below level 4 the blocks become
- * values of RocksDB instead. Other threads copy the data, but only the reclaimer's touches records.
+ * Writes what lives in segments that are to go into new ones. Other threads copy the data, but only
+ * the reclaimer's touches records.
  */
 final class CleanerMoves implements Mover {
     // A sync of the log waits behind the write of so many, and an entry behind their batch.
@@ -64,11 +63,7 @@ final class CleanerMoves implements Mover {
     @Override
     public List<PlacedBlock> move(List<List<PlacedBlock>> outputs) {
         Move move = new Move();
-        if (store.isAtLevel4()) {
-            move.toSegments(outputs);
-        } else {
-            outputs.forEach(move::toValues);
-        }
+        move.toSegments(outputs);
         return move.stayed;
     }
 
@@ -102,7 +97,7 @@ final class CleanerMoves implements Mover {
 
         private void copy(Output output) {
             try {
-                read(output.parts, (part, data) -> writing(() -> output.segment.append(data)));
+                read(output.parts, data -> writing(() -> output.segment.append(data)));
                 writing(output.segment::awaitSync);
                 output.synced.complete(null);
             } catch (RuntimeException | Error e) {
@@ -117,35 +112,12 @@ final class CleanerMoves implements Mover {
             for (int i = 0; i < output.parts.size(); i++) {
                 List<PlacedBlock> part = output.parts.get(i);
                 long offset = (long) i * BLOCKS_AT_ONCE * Block.BYTES;
-                commit(
-                        part,
-                        (batch, each) ->
-                                batch.move(
-                                        each,
-                                        new LoggedBlock(
-                                                each.place().crc(),
-                                                segment,
-                                                offset + each.index())));
+                commit(part, segment, offset);
             }
         }
 
-        void toValues(List<PlacedBlock> blocks) {
-            read(
-                    inParts(blocks),
-                    (part, data) ->
-                            commit(
-                                    part,
-                                    (batch, each) ->
-                                            batch.putBlock(
-                                                    each.layer(),
-                                                    each.block(),
-                                                    each.place().crc(),
-                                                    data,
-                                                    each.index())));
-        }
-
-        /** Changes the blocks that are intact, and still where they were found. */
-        private void commit(List<PlacedBlock> part, BiConsumer<ChunkBatch, PlacedBlock> change) {
+        /** Moves the blocks that are intact, and still where they were found. */
+        private void commit(List<PlacedBlock> part, long segment, long offset) {
             int stayedBefore = stayed.size();
             Runnable inBatch =
                     () -> {
@@ -158,7 +130,12 @@ final class CleanerMoves implements Mover {
                                 if (!damaged.isEmpty() && damaged.containsKey(each)) {
                                     stayed.add(each);
                                 } else {
-                                    change.accept(batch, each);
+                                    batch.move(
+                                            each,
+                                            new LoggedBlock(
+                                                    each.place().crc(),
+                                                    segment,
+                                                    offset + each.index()));
                                 }
                             }
                             batch.commitRepair();
@@ -170,10 +147,9 @@ final class CleanerMoves implements Mover {
         }
 
         /**
-         * @param taker borrows the data
+         * @param taker borrows the data of each part
          */
-        private void read(
-                List<List<PlacedBlock>> parts, BiConsumer<List<PlacedBlock>, ByteBuf> taker) {
+        private void read(List<List<PlacedBlock>> parts, Consumer<ByteBuf> taker) {
             int partBytes = BLOCKS_AT_ONCE * Block.BYTES;
             ByteBuf data =
                     CopiedSegment.alignedBuffer(Math.min(PARTS_PER_READ, parts.size()) * partBytes);
@@ -193,9 +169,7 @@ final class CleanerMoves implements Mover {
                                         at(block, block.index() % partBytes / Block.BYTES), damage);
                             });
                     for (int i = 0; i < some.size(); i++) {
-                        taker.accept(
-                                some.get(i),
-                                data.slice(i * partBytes, some.get(i).size() * Block.BYTES));
+                        taker.accept(data.slice(i * partBytes, some.get(i).size() * Block.BYTES));
                     }
                 }
             } finally {

@@ -11,17 +11,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Which column family holds a placement group's state, and which the one that is being imported. A
- * column family cannot be renamed, so an import gets a name of its own, and a small file beside
- * RocksDB's says which is in use. Not in RocksDB: with its own log off, a durable change there is a
- * flush, which waits its turn behind large ones. Each change is durable, as a whole, when it
- * returns. Guarded by its owner.
+ * Which column family holds a placement group's state. A column family cannot be renamed, so a
+ * state that was handed over keeps its name, and a small file beside RocksDB's says whose it is.
+ * Not in RocksDB: with its own log off, a durable change there is a flush, which waits its turn
+ * behind large ones. Each change is durable, as a whole, when it returns. Guarded by its owner.
  */
 final class GroupFamilies {
     private static final String FILE = "groups.json";
@@ -32,7 +29,9 @@ final class GroupFamilies {
      * The file.
      *
      * @param current by group: what is in use, where it is not the first
-     * @param imports by group: the name of what is being imported
+     * @param imports written empty, and ignored. Data from below level 4 may name second copies
+     *     here that a backfill had not installed. Those go as leftovers: Raft cuts its log only
+     *     after an install, so the state in use is complete without them
      */
     private record Content(int format, Map<UUID, Family> current, Map<UUID, String> imports) {}
 
@@ -47,14 +46,12 @@ final class GroupFamilies {
 
     private final Path file;
     private final Map<UUID, Family> current;
-    private final Map<UUID, String> imports;
 
     /** Reads what is in use in a store's folder. */
     GroupFamilies(Path dir) {
         this.file = dir.resolve(FILE);
         if (!Files.exists(file)) {
             current = Map.of();
-            imports = Map.of();
             return;
         }
         try {
@@ -70,16 +67,14 @@ final class GroupFamilies {
                                         + FORMAT));
             }
             current = content.current();
-            imports = content.imports();
         } catch (IOException e) {
             throw new StoreException("cannot read " + file, e);
         }
     }
 
-    private GroupFamilies(Path file, Map<UUID, Family> current, Map<UUID, String> imports) {
+    private GroupFamilies(Path file, Map<UUID, Family> current) {
         this.file = file;
         this.current = current;
-        this.imports = imports;
     }
 
     /** The group that a family of this name is of. */
@@ -102,8 +97,7 @@ final class GroupFamilies {
     }
 
     private boolean isNamed(String name) {
-        return current.values().stream().anyMatch(family -> family.name().equals(name))
-                || imports.containsValue(name);
+        return current.values().stream().anyMatch(family -> family.name().equals(name));
     }
 
     /** The group whose state a family of this name is, or would be. */
@@ -113,14 +107,6 @@ final class GroupFamilies {
                 .map(Map.Entry::getKey)
                 .findFirst()
                 .orElseGet(() -> group(name));
-    }
-
-    Optional<String> importing(UUID groupId) {
-        return Optional.ofNullable(imports.get(groupId));
-    }
-
-    Set<UUID> importing() {
-        return Set.copyOf(imports.keySet());
     }
 
     boolean isUsed(String name) {
@@ -135,31 +121,11 @@ final class GroupFamilies {
     /** The state of one group, as it is at {@code position}, is another's from now on. */
     GroupFamilies handedOver(UUID from, UUID to, LogPosition position) {
         Family family = new Family(current(from).name(), position);
-        return written(with(with(current, from, null), to, family), with(imports, from, null));
-    }
-
-    /** An import begins, in a family that was never there before. */
-    GroupFamilies withImport(UUID groupId) {
-        String now = current(groupId).name();
-        int before =
-                now.length() == GROUP_CHARS ? 0 : Integer.parseInt(now.substring(GROUP_CHARS + 1));
-        return written(current, with(imports, groupId, groupId + "." + (before + 1)));
-    }
-
-    GroupFamilies withoutImport(UUID groupId) {
-        return written(current, with(imports, groupId, null));
-    }
-
-    /** What was imported is in use from now on. */
-    GroupFamilies installed(UUID groupId, LogPosition position) {
-        Family installed = new Family(importing(groupId).orElseThrow(), position);
-        return written(with(current, groupId, installed), with(imports, groupId, null));
+        return written(with(with(current, from, null), to, family));
     }
 
     GroupFamilies without(UUID groupId) {
-        return current.containsKey(groupId) || imports.containsKey(groupId)
-                ? written(with(current, groupId, null), with(imports, groupId, null))
-                : this;
+        return current.containsKey(groupId) ? written(with(current, groupId, null)) : this;
     }
 
     private static <T> Map<UUID, T> with(Map<UUID, T> map, UUID key, T valueOrNull) {
@@ -172,16 +138,15 @@ final class GroupFamilies {
         return changed;
     }
 
-    private GroupFamilies written(Map<UUID, Family> nowCurrent, Map<UUID, String> nowImports) {
+    private GroupFamilies written(Map<UUID, Family> nowCurrent) {
         try {
-            Content content =
-                    new Content(FORMAT, new TreeMap<>(nowCurrent), new TreeMap<>(nowImports));
+            Content content = new Content(FORMAT, new TreeMap<>(nowCurrent), Map.of());
             DurableFiles.replace(file, Json.mapper().writeValueAsBytes(content));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(e);
         } catch (IOException e) {
             throw new StoreException("cannot write " + file, e);
         }
-        return new GroupFamilies(file, nowCurrent, nowImports);
+        return new GroupFamilies(file, nowCurrent);
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.Block;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.LayerId;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.Opcode;
@@ -38,7 +37,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,7 +52,6 @@ class BackfillsTest {
     private final List<FakeDir> dirs = new CopyOnWriteArrayList<>();
     private final AtomicInteger pins = new AtomicInteger();
     private final CompletableFuture<Void> pagesFlow = new CompletableFuture<>();
-    private volatile int level = ClusterLevel.CHECKS_AT_APPLY;
     private Backfills backfills;
     private FakeDir leader;
 
@@ -63,7 +60,6 @@ class BackfillsTest {
         final UUID id = UUID.randomUUID();
         final Replica replica = new Replica(folder.resolve(id.toString()), StoreConfigs.flushed());
         final List<UUID> lagging;
-        volatile Backfills.Space space = new Backfills.Space(0, 1L << 40);
 
         FakeDir(UUID... groups) {
             lagging = new CopyOnWriteArrayList<>(groups);
@@ -148,8 +144,8 @@ class BackfillsTest {
         }
 
         @Override
-        public Backfills.Space space() {
-            return space;
+        public long freeBytes() {
+            return 1L << 40;
         }
 
         @Override
@@ -216,7 +212,6 @@ class BackfillsTest {
                 new Backfills(
                         this::request,
                         dir -> Optional.of("here"),
-                        () -> level,
                         bytesPerSecond,
                         ByteBufAllocator.DEFAULT);
         leader = new FakeDir();
@@ -308,7 +303,6 @@ class BackfillsTest {
         old.fillUpTo(StoreConfigs.LOW);
         until(() -> fresh.hasProblem("is full") && old.isWhole());
 
-        fresh.space = new Backfills.Space(97L << 30, 3L << 30);
         fresh.replica.usableBytes.set(StoreConfigs.SCARCE);
         until(fresh::isWhole);
     }
@@ -367,21 +361,5 @@ class BackfillsTest {
         leader.replica.machine.repair(intact).join();
         until(dir::isWhole);
         assertThat(LayerRun.digest(dir.replica)).isEqualTo(LayerRun.digest(leader.replica));
-    }
-
-    @Test
-    @Tag("slow")
-    void belowLevelFourTheCopyLiesBesideTheStateIfItFits() {
-        level = ClusterLevel.CHECKS_AT_APPLY - 1;
-        start(0);
-        pagesFlow.complete(null);
-        FakeDir dir = new FakeDir(GROUP);
-        dir.space = new Backfills.Space(90L << 30, 10L << 30);
-        until(() -> dir.hasProblem("90 %"));
-        assertThat(dir.stores().importing()).isEmpty();
-
-        dir.space = new Backfills.Space(89L << 30, 11L << 30);
-        until(() -> dir.stores().imported(GROUP).isPresent());
-        assertThat(dir.isMixed()).isFalse();
     }
 }

@@ -36,7 +36,7 @@ class CheckpointDuringInstallTest {
                             });
             for (int i = 1; i <= INSTALLS && !checkpoints.isDone(); i++) {
                 leader.apply(Commands.write(0, i, Commands.filled(4096, i)));
-                StateCopies.rebuild(replica, leader);
+                CopyRound.untilInstalled(leader, replica);
             }
             done.set(true);
             checkpoints.join();

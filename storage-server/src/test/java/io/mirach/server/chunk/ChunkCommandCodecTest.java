@@ -17,7 +17,6 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -145,34 +144,19 @@ class ChunkCommandCodecTest {
     }
 
     @Test
-    void takeDigest() {
-        requireGolden(
-                Commands.order(
-                        new GroupOrder.TakeDigest(Commands.PG, 258, List.of(), Optional.empty())),
-                "01070000000000000102");
-    }
-
-    @Test
-    void takeDigestOfSome() {
-        requireGolden(
-                Commands.order(
-                        new GroupOrder.TakeDigest(
-                                Commands.PG, 258, List.of(new UUID(3, 4)), Optional.empty())),
-                "0108" + "0000000000000102" + "00000001" + "0000000000000003" + "0000000000000004");
-    }
-
-    @Test
     void takeDigestOfAPiece() {
         requireGolden(
                 Commands.order(
                         new GroupOrder.TakeDigest(
                                 Commands.PG,
                                 258,
-                                List.of(),
-                                Optional.of(new DigestPiece(2, 7, 9)))),
+                                List.of(new UUID(3, 4)),
+                                new DigestPiece(2, 7, 9))),
                 "011f"
                         + "0000000000000102"
-                        + "00000000"
+                        + "00000001"
+                        + "0000000000000003"
+                        + "0000000000000004"
                         + "00000002"
                         + "0000000000000007"
                         + "00000009");

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.model.Block;
 import io.mirach.server.store.BlockVersions;
 import io.mirach.server.store.StoreConfigs;
-import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.File;
@@ -16,10 +15,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Scattered overwrites, crashes and the cleaner: no block changes, and the space is bounded. */
@@ -32,18 +31,16 @@ class CleaningModelTest {
     private final int[] versions = new int[BLOCKS];
     private int sequence;
 
-    static Stream<Arguments> runs() {
-        return Stream.of(Arguments.of(1L, true), Arguments.of(2L, true), Arguments.of(3L, false))
-                .limit(Rounds.of(3, 1));
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Rounds.of(2, 1));
     }
 
     @ParameterizedTest
-    @MethodSource("runs")
-    void blocksStayWhatTheyAreWhileTheirSegmentsGo(long seed, boolean atLevel4) throws IOException {
+    @MethodSource("seeds")
+    void blocksStayWhatTheyAreWhileTheirSegmentsGo(long seed) throws IOException {
         Random random = new Random(seed);
         try (Replica opened = new Replica(folder, StoreConfigs.unflushed())) {
             replica = opened;
-            replica.journalBytes.set(atLevel4 ? ChangeJournal.MAX_BYTES : 0);
             replica.apply(
                     Commands.open(Commands.VOLUME, Commands.HEAD),
                     Commands.admit(Commands.VOLUME, 1, Commands.EPOCH));
@@ -64,7 +61,7 @@ class CleaningModelTest {
                 assertAllRead(seed);
                 sawOwnSegment |= segments().anyMatch(file -> file.getName().length() > 18);
             }
-            assertThat(sawOwnSegment).isEqualTo(atLevel4);
+            assertThat(sawOwnSegment).isTrue();
             await().untilAsserted(
                             () -> {
                                 replica.machine.checkpoint();

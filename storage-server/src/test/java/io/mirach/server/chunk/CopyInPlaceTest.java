@@ -13,7 +13,6 @@ import io.mirach.server.TestRecords;
 import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.StoreTampering;
-import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.copy.CopySource;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.netty.buffer.ByteBuf;
@@ -45,8 +44,6 @@ class CopyInPlaceTest {
     void open() {
         leader = new Replica(dir.resolve("leader"), StoreConfigs.flushed());
         away = new Replica(dir.resolve("away"), StoreConfigs.unflushed());
-        leader.journalBytes.set(0);
-        away.journalBytes.set(0);
         openVolume();
     }
 
@@ -58,8 +55,6 @@ class CopyInPlaceTest {
 
     @Test
     void aScatteredHundredthCostsLessThanTwoHundredths() throws IOException {
-        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
-        away.journalBytes.set(ChangeJournal.MAX_BYTES);
         int extents = 100;
         fill(extents, 1);
         for (int block = 0; block < 50; block++) {
@@ -79,7 +74,6 @@ class CopyInPlaceTest {
 
     @Test
     void aSourceThatAppliedEntriesTogetherKnowsWhatEachChanged() {
-        away.journalBytes.set(ChangeJournal.MAX_BYTES);
         away.follow(leader);
         for (int block = 0; block < 10; block++) {
             writeBlock(block, 1);
@@ -96,11 +90,12 @@ class CopyInPlaceTest {
     }
 
     @Test
-    void noJournalIsKeptUntilItIsAllowed() {
+    void aJournalThatBeginsLateTellsOnlyWhatFollows() {
         fill(2, 1);
         away.follow(leader);
         writeBlock(0, 2);
-        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
+        leader.loseJournal();
+        assertThat(bytesToCopy()).isEqualTo(EXTENT_BYTES);
         writeBlock(1, 2);
         assertThat(bytesToCopy()).isEqualTo(EXTENT_BYTES);
 
@@ -125,7 +120,6 @@ class CopyInPlaceTest {
 
     @Test
     void aJournalOfMoreExtentsThanASourceKeepsIsReadInStretches() {
-        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
         long far = 20_000L * Commands.BLOCKS_PER_EXTENT;
         write(far * Block.BYTES, EXTENT_BYTES, 1);
         away.follow(leader);
@@ -137,7 +131,6 @@ class CopyInPlaceTest {
 
     @Test
     void aJournalDoesNotReachOverACopy() {
-        away.journalBytes.set(ChangeJournal.MAX_BYTES);
         fill(1, 1);
         away.follow(leader);
         byte[] request = away.machine.copyRequest();
@@ -168,7 +161,6 @@ class CopyInPlaceTest {
 
     @Test
     void aLayerThatWasMadeAgainKeepsNothingOfItsFormerLife() {
-        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
         fill(3, 1);
         away.follow(leader);
         leader.apply(Commands.drop(Commands.VOLUME));
@@ -180,7 +172,6 @@ class CopyInPlaceTest {
 
     @Test
     void aLayerThatGoesBetweenTwoListsLeavesNoRecordWithoutItsBlocks() {
-        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
         fill(20, 1);
         away.follow(leader);
         writeBlock(0, 2);
@@ -211,8 +202,6 @@ class CopyInPlaceTest {
 
     @Test
     void theJournalFindsAReplicaOfAnotherHistory() {
-        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
-        away.journalBytes.set(ChangeJournal.MAX_BYTES);
         fill(2, 1);
         applyOnlyAway(0);
         writeBlock(1, 2);
@@ -228,6 +217,8 @@ class CopyInPlaceTest {
         fill(2, 1);
         applyOnlyAway(0);
         writeBlock(Commands.BLOCKS_PER_EXTENT, 2);
+        leader.loseJournal();
+        away.loseJournal();
 
         catchUp();
     }
@@ -244,7 +235,6 @@ class CopyInPlaceTest {
 
     @Test
     void aJournalThatCannotBeReadCountsAsShort() throws IOException {
-        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
         writeBlock(0, 1);
         writeBlock(1, 1);
         away.follow(leader);

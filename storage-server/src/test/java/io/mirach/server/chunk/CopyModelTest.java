@@ -47,13 +47,17 @@ class CopyModelTest {
             random = run.random;
             away = run.imported;
             run.first.journalBytes.set(seed % 2 == 0 ? 600 : ChangeJournal.MAX_BYTES);
-            away.journalBytes.set(ChangeJournal.MAX_BYTES);
             for (int copy = 0; copy < COPIES; copy++) {
                 if (copy == 2) {
                     run.lagging.journalBytes.set(seed % 4 == 1 ? 600 : ChangeJournal.MAX_BYTES);
                 }
                 remember(away);
                 change(5 + random.nextInt(20));
+                if (copy % 3 == 1) {
+                    // As after a migration. The first round may meet no journal, or a late one.
+                    run.replicas().forEach(Replica::loseJournal);
+                    change(random.nextInt(2) * 5);
+                }
                 do {
                     round();
                 } while (away.machine.isMixed());
@@ -80,7 +84,6 @@ class CopyModelTest {
     @MethodSource("seeds")
     void aLeaderThatIsBehindLeavesNoValueOfAnotherMoment(long seed) {
         try (LayerRun layers = new LayerRun(dir, seed)) {
-            layers.replicas().forEach(replica -> replica.journalBytes.set(ChangeJournal.MAX_BYTES));
             Replica mixed = layers.imported;
             for (int copy = 0; copy < COPIES; copy++) {
                 layers.writeMuch(layers.guests.get(0));

@@ -76,10 +76,10 @@ class DamagedHoleTest {
         repair();
         assertThat(digest(damaged)).isNotEqualTo(digest(whole));
         assertThat(damaged.damage.differences).isNotEmpty();
-        // One more entry, that the state which comes is newer.
-        whole.apply(Commands.write(Commands.identity(0, 4, 1, NEXT_HEAD), 0, new byte[1], true));
-        StateCopies.rebuild(damaged, whole);
-        assertThat(digest(damaged)).isEqualTo(digest(whole));
+        try (Replica rebuilt = new Replica(folder.resolve("rebuilt"), StoreConfigs.flushed())) {
+            CopyRound.untilInstalled(whole, rebuilt);
+            assertThat(digest(rebuilt)).isEqualTo(digest(whole));
+        }
     }
 
     @ParameterizedTest

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.LayerId;
 import io.mirach.model.Proof;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.WriteGate;
@@ -15,16 +16,18 @@ import io.mirach.server.maintenance.Digests;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.StoreTampering;
 import io.mirach.server.store.copy.StateDigest;
+import io.mirach.server.store.copy.StateDigests;
 import io.mirach.server.store.copy.StateExport;
-import io.mirach.server.store.copy.StatePage;
+import io.mirach.server.store.copy.StatePiece;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
@@ -37,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas are hashed where their logs order it: equal if, and only if, they hold the same. */
 class DigestTest {
@@ -44,6 +48,9 @@ class DigestTest {
     private static final long FAST = 1L << 40;
     private static final long DISK_BYTES = 1L << 30;
     private static final int MIN_PAGE_BYTES = 8 << 10;
+
+    // Too long for its waits alone to count as holding back writers.
+    private static final DigestPiece ALL = new DigestPiece(1, 0, Integer.MAX_VALUE);
 
     @TempDir Path folder;
     private Replica leader;
@@ -68,21 +75,14 @@ class DigestTest {
     }
 
     private static ByteBuf order(long id) {
-        return Commands.order(
-                new GroupOrder.TakeDigest(Commands.PG, id, List.of(), Optional.empty()));
+        return Commands.order(new GroupOrder.TakeDigest(Commands.PG, id, List.of(), ALL));
     }
 
     private static String digest(StateExport state, Random pages) {
         StateDigest digest = new StateDigest();
-        byte[] from = new byte[0];
-        do {
-            int maxBytes = MIN_PAGE_BYTES + pages.nextInt(200 << 10);
-            StatePage page = state.read(from, -1, maxBytes, ByteBufAllocator.DEFAULT);
-            digest.add(page);
-            page.entries().release();
-            from = page.next();
-        } while (from.length > 0);
-        assertThat(digest.blocks()).isEqualTo(state.countBlocks(-1));
+        StateDigests.forEachPage(
+                state, () -> MIN_PAGE_BYTES + pages.nextInt(200 << 10), digest::add);
+        assertThat(digest.blocks()).isEqualTo(state.countBlocks());
         return digest.end();
     }
 
@@ -107,6 +107,23 @@ class DigestTest {
         leader.apply(Commands.seal(Commands.HEAD, next, 100));
         follower.apply(Commands.seal(Commands.HEAD, next, 101));
         assertThat(digestNow(leader)).isNotEqualTo(before).isNotEqualTo(digestNow(follower));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "01070000000000000102",
+                "01080000000000000102" + "00000001" + "00000000000000030000000000000004"
+            })
+    void aDigestOfTheWholeStateInAnOldLogIsReplayedWithoutEffect(String entry) {
+        String before = digestNow(leader);
+
+        List<ChunkReply> replies =
+                leader.apply(Unpooled.wrappedBuffer(HexFormat.of().parseHex(entry)));
+
+        assertThat(replies).extracting(ChunkReply::code).containsExactly(ErrorCode.OK);
+        assertThat(leader.digestsOrdered).isEmpty();
+        assertThat(digestNow(leader)).isEqualTo(before);
     }
 
     static List<Long> seeds() {
@@ -263,7 +280,7 @@ class DigestTest {
         digests.begin(
                 DIR,
                 Replica.GROUP,
-                new DigestOrder(id, only, Optional.empty()),
+                new DigestOrder(id, only, ALL),
                 leader.machine.export(),
                 gate::get,
                 DISK_BYTES);
@@ -272,7 +289,7 @@ class DigestTest {
     @Test
     void aCertificationOvertakesAScrubAndEachDirHasItsOwnPace() {
         UUID other = new UUID(5, 55);
-        Optional<DigestPiece> piece = Optional.of(new DigestPiece(1, 0, 100));
+        DigestPiece piece = new DigestPiece(1, 0, 100);
         try (Digests digests = digests(1)) {
             for (UUID dir : List.of(DIR, other)) {
                 digests.begin(
@@ -321,7 +338,13 @@ class DigestTest {
     @Test
     void resultIsKeptAndTheFirstOrderOfAnIdCounts() {
         fill();
-        String expected = digestNow(leader);
+        StateDigest all = new StateDigest();
+        try (StateExport state = leader.machine.export()) {
+            for (StatePiece piece = StatePiece.of(state, ALL); piece.hasMore(); ) {
+                piece.hashPage(all, MIN_PAGE_BYTES, ByteBufAllocator.DEFAULT, found -> {});
+            }
+        }
+        String expected = all.end();
         try (Digests digests = digests(FAST)) {
             assertThat(answer(digests, 5).state()).isEqualTo(ReplicaDigest.State.UNKNOWN);
             assertThat(answer(digests, 5).index()).isEqualTo(99);
@@ -380,7 +403,7 @@ class DigestTest {
             digests.begin(
                     DIR,
                     Replica.GROUP,
-                    new DigestOrder(2, List.of(), Optional.empty()),
+                    new DigestOrder(2, List.of(), ALL),
                     state,
                     gate::get,
                     DISK_BYTES);
@@ -413,8 +436,7 @@ class DigestTest {
 
     private ReplicaDigest.State certify(WriteGate atFirst, WriteGate later) {
         gate.set(atFirst);
-        DigestOrder order =
-                new DigestOrder(1, List.of(DIR), Optional.of(new DigestPiece(1, 0, 100)));
+        DigestOrder order = new DigestOrder(1, List.of(DIR), new DigestPiece(1, 0, 100));
         try (Digests digests = digests(FAST)) {
             digests.begin(
                     DIR,
@@ -431,7 +453,7 @@ class DigestTest {
     void recordsAreHashedOnAFullDiskSinceAVoteWaitsForThem() {
         fill();
         try (Digests digests = digests(FAST)) {
-            DigestOrder order = new DigestOrder(1, List.of(DIR), Optional.of(DigestPiece.RECORDS));
+            DigestOrder order = new DigestOrder(1, List.of(DIR), DigestPiece.RECORDS);
             gate.set(WriteGate.WAIT);
             digests.begin(
                     DIR, Replica.GROUP, order, leader.machine.export(), gate::get, DISK_BYTES);

@@ -11,6 +11,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.server.store.StoreConfigs;
+import io.mirach.server.store.copy.StateDigests;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBuf;
@@ -50,8 +51,7 @@ class LateReadersTest {
     void aClosedExportIsNotRead() {
         StateExport export = replica.machine.export();
         export.close();
-        assertThatThrownBy(() -> export.read(new byte[0], -1, 1 << 20, UNTRACED))
-                .isInstanceOf(StoreException.class);
+        assertThatThrownBy(() -> StateDigests.of(export)).isInstanceOf(StoreException.class);
     }
 
     @Test

@@ -56,6 +56,7 @@ class LayerModelTest {
             run.requireModels(run.first);
             run.lagging.follow(run.first);
             run.requireSame(run.lagging);
+            run.pages.finish();
             run.imported.follow(run.first);
             run.requireSame(run.imported);
             run.requireModels(run.imported);

@@ -68,7 +68,7 @@ final class LayerRun implements AutoCloseable {
     final Replica first;
     final Replica lagging;
     final Replica imported;
-    final PagedImport pages;
+    final PagedCopy pages;
     final List<Guest> guests = new ArrayList<>();
     final List<ByteBuf> sent = new ArrayList<>();
     final List<ByteBuf> delayed = new ArrayList<>();
@@ -85,7 +85,7 @@ final class LayerRun implements AutoCloseable {
         imported = new Replica(dir.resolve("imported"), StoreConfigs.unflushed());
         random = new Random(seed);
         merges = new RandomMerges(random);
-        pages = new PagedImport(random, first, imported);
+        pages = new PagedCopy(random, first, imported);
         open();
     }
 

@@ -7,6 +7,7 @@ import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.StoreMemory;
+import io.mirach.server.store.StoreTampering;
 import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.copy.StateExport;
 import io.netty.buffer.ByteBuf;
@@ -57,7 +58,7 @@ public final class Replica implements AutoCloseable {
 
     void openStores() {
         stores = StoreConfigs.onDisk(dir, memory, usableBytes::get);
-        stores.keepJournals(journalBytes::get);
+        stores.limitJournals(journalBytes::get);
         machine =
                 new ChunkStateMachine(
                         GROUP,
@@ -136,6 +137,14 @@ public final class Replica implements AutoCloseable {
                 apply(entry);
             }
         }
+    }
+
+    /** Leaves the store as data from below level 4 is. The next entry begins a journal. */
+    void loseJournal() {
+        machine.checkpoint();
+        closeStores();
+        StoreTampering.removeJournal(dir, GROUP);
+        openStores();
     }
 
     void closeStores() {

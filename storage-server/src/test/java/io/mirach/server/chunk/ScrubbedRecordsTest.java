@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -62,7 +61,7 @@ class ScrubbedRecordsTest {
             digests.begin(
                     Replica.DIR,
                     Replica.GROUP,
-                    new DigestOrder(1, only, Optional.of(new DigestPiece(1, 0, 100))),
+                    new DigestOrder(1, only, new DigestPiece(1, 0, 100)),
                     replica.machine.export(),
                     () -> WriteGate.OPEN,
                     1L << 30);

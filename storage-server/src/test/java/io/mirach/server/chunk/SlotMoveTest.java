@@ -21,7 +21,6 @@ import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.server.recovery.SlotClaims;
 import io.mirach.server.store.StoreTampering;
 import io.mirach.server.store.copy.BlockCopy;
-import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.format.LayerWork;
 import io.mirach.server.store.format.MoveCursor;
@@ -47,7 +46,6 @@ class SlotMoveTest extends TwoGroups {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void laterRoundsBringWritesAndDiscards(boolean hasJournal) {
-        source.journalBytes.set(hasJournal ? ChangeJournal.MAX_BYTES : 0);
         write(source, BLOCK, 1);
         write(source, BLOCK + 1, 2);
         inBoth(() -> Commands.seal(HEAD, SECOND, HEAD.value()));
@@ -57,6 +55,9 @@ class SlotMoveTest extends TwoGroups {
         write(source, BLOCK, 4);
         write(source, BLOCK + 1, 0);
         write(source, BLOCK + 2, 0);
+        if (!hasJournal) {
+            source.loseJournal();
+        }
         assertThat(pages().difference()).isEmpty();
         target.restart();
         cutOver();

@@ -31,7 +31,6 @@ class BackfillJobTest {
             new Backfills.Node(
                     (address, opcode, body, timeout) -> askLeader(body),
                     any -> Optional.of("leader"),
-                    () -> true,
                     new CopyPace.Limit(0, () -> 1),
                     ByteBufAllocator.DEFAULT);
     private final BackfillJob job = new BackfillJob(dir, GROUP, node, any -> false);

@@ -8,6 +8,7 @@ import io.mirach.admin.VerificationView.State;
 import io.mirach.admin.VerificationView.Verdict;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.ScrubTimes;
 import io.mirach.protocol.ErrorCode;
@@ -35,7 +36,7 @@ class CertificationTest {
                     PlacementGroup.State.ACTIVE,
                     ScrubTimes.NEVER,
                     Optional.empty(),
-                    Optional.empty(),
+                    Optional.of(Proofs.NONE.rebuilt(LEARNER.dataDir())),
                     Optional.empty());
 
     private CompletableFuture<VerificationView> outcome = new CompletableFuture<>();
@@ -48,14 +49,14 @@ class CertificationTest {
                             () -> MetaState.EMPTY,
                             () -> true,
                             command -> {
-                                throw new AssertionError("logged below level 4: " + command);
+                                throw new AssertionError("logged: " + command);
                             }),
                     () -> 0);
 
     private CompletableFuture<VerificationView> compare(
             PlacementGroup group, Replica voter, Replica rebuilt, boolean recordsOnly) {
         assertThat(group).isEqualTo(GROUP);
-        assertThat(recordsOnly).isFalse();
+        assertThat(recordsOnly).isTrue();
         assertThat(List.of(voter, rebuilt)).containsExactly(VOTER, LEARNER);
         compared++;
         outcome = new CompletableFuture<>();
@@ -78,7 +79,7 @@ class CertificationTest {
     }
 
     private CompletableFuture<Void> certify() {
-        return certification.certify(GROUP, VOTER, LEARNER, false);
+        return certification.certify(GROUP, VOTER, LEARNER, true);
     }
 
     private static MirachException failure(CompletableFuture<Void> outcome) {
@@ -91,22 +92,12 @@ class CertificationTest {
     }
 
     @Test
-    void certificateIsGoodUntilTheReplicaIsMadeAnew() {
-        CompletableFuture<Void> first = certify();
-        assertThat(first).isNotDone();
+    void onlyEqualRecordsLetALearnerVoteEarly() {
+        CompletableFuture<Void> equal = certify();
+        assertThat(equal).isNotDone();
         end(Verdict.EQUAL, State.DONE, State.DONE);
-        assertThat(first).isCompleted();
-        assertThat(certify()).isCompleted();
-        assertThat(compared).isEqualTo(1);
-        certification.rebuilt(GROUP.id(), RAFT_GROUP, LEARNER.dataDir());
-        assertThat(certify()).isNotDone();
-        certification.begin();
-        assertThat(certify()).isNotDone();
-        assertThat(compared).isEqualTo(3);
-    }
+        assertThat(equal).isCompleted();
 
-    @Test
-    void whatIsNotProvenIsNotCertified() {
         CompletableFuture<Void> different = certify();
         end(Verdict.DIFFERENT, State.DIFFERENT, State.DIFFERENT);
         assertThat(failure(different).code()).isEqualTo(ErrorCode.CHECKSUM_MISMATCH);
@@ -119,6 +110,6 @@ class CertificationTest {
         CompletableFuture<Void> unanswered = certify();
         outcome.completeExceptionally(new MirachException(ErrorCode.NOT_LEADER, "moved"));
         assertThat(failure(unanswered).code()).isEqualTo(ErrorCode.NOT_LEADER);
-        assertThat(compared).isEqualTo(3);
+        assertThat(compared).isEqualTo(4);
     }
 }

@@ -15,7 +15,6 @@ import io.mirach.server.store.copy.StateExport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,8 +74,7 @@ class DigestPaceTest {
     }
 
     private static DigestJob job(StateExport state, int blocks) {
-        DigestOrder order =
-                new DigestOrder(1, List.of(), Optional.of(new DigestPiece(1, 0, blocks)));
+        DigestOrder order = new DigestOrder(1, List.of(), new DigestPiece(1, 0, blocks));
         return new DigestJob(
                 GROUP, order, state, () -> WriteGate.slowedBy(0.9), new RecordedDamage());
     }

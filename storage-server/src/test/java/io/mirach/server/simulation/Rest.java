@@ -28,11 +28,10 @@ import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.simulation.world.World;
 import io.mirach.server.store.copy.SimulatedExports;
+import io.mirach.server.store.copy.StateDigests;
 import io.mirach.server.store.copy.StateExport;
-import io.mirach.server.store.copy.StatePage;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.format.SlotState;
-import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -315,13 +314,8 @@ final class Rest {
                                         + " has blocks in segments of "
                                         + chunks.groupId());
             }
-            byte[] from = new byte[0];
-            do {
-                StatePage page = state.read(from, -1, 1 << 20, ByteBufAllocator.DEFAULT);
-                digest.update(page.entries().nioBuffer());
-                page.entries().release();
-                from = page.next();
-            } while (from.length > 0);
+            StateDigests.forEachPage(
+                    state, () -> 1 << 20, page -> digest.update(page.entries().nioBuffer()));
         }
         return digest.getValue();
     }

@@ -61,7 +61,6 @@ class DefragmentationTest {
     private final ThreadLocal<Runnable> atMeasuring = ThreadLocal.withInitial(() -> () -> {});
     private Duration quiet = Duration.ofNanos(1);
     private volatile long diskBytes = 1L << 40;
-    private volatile long journalBytes = MIB;
     private StoreMemory memory;
     private ChunkStores stores;
     private ChunkStore store;
@@ -85,7 +84,7 @@ class DefragmentationTest {
                                 false));
         var space = TestDisks.of(dir, this::measure, 16 * MIB, 20 * MIB);
         stores = ChunkStores.open(dir, memory, space, StoreFailureListener.NONE);
-        stores.keepJournals(() -> journalBytes);
+        stores.limitJournals(() -> MIB);
         store = stores.chunkStore(GROUP);
         store.opened(List.of());
     }
@@ -212,11 +211,8 @@ class DefragmentationTest {
     }
 
     @Test
-    void itWaitsForLevel4ForExportsAndForSpace() {
-        journalBytes = 0;
+    void itWaitsForExportsAndForSpace() {
         write(shuffled(EXTENT));
-        assertThat(step().join()).isEqualTo(Work.NONE);
-        journalBytes = MIB;
         try (StateExport unused = store.export()) {
             assertThat(defragment()).isZero();
         }

@@ -55,7 +55,7 @@ class DiskCleaningTest {
     void open() {
         FreeSpace space = TestDisks.of(dir, this::freeBytes, 16 * MIB, 20 * MIB);
         stores = ChunkStores.open(dir, memory, space, StoreFailureListener.NONE);
-        stores.keepJournals(() -> MIB);
+        stores.limitJournals(() -> MIB);
     }
 
     @AfterEach

@@ -10,6 +10,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.AdmissionRecord;
+import io.mirach.server.store.rocks.FamilyNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -192,19 +193,36 @@ class HandOverTest {
         assertThat(positionOf(TO)).isEqualTo(POSITION);
     }
 
+    /** Backfills below level 4 have left both. */
     @Test
-    void importThatWasUnderWayIsLeftBehind() {
-        write(FROM, 1, POSITION);
-        stores.importOf(FROM);
+    void anUnfinishedImportGoesAtStartAndAnInstalledOneKeepsItsBase() throws Exception {
+        write(FROM, 1, new LogPosition(1, 5));
         stores.handOver(FROM, TO);
-        assertThat(stores.importing()).isEmpty();
-        stores.importOf(TO);
-        reopen();
-        assertThat(stores.importing()).containsExactly(TO);
-        assertThat(positionOf(TO)).isEqualTo(POSITION);
-        stores.discardImport(TO);
-        reopen();
-        assertThat(positionOf(TO)).isEqualTo(POSITION);
+        // Since its first name is taken, this state is called as an installed import is.
+        write(FROM, 1, POSITION);
+        stores.close();
+        StoreTampering.addFamily(dir, FROM, "pg-" + FROM + ".2");
+        Files.writeString(
+                dir.resolve("groups.json"),
+                """
+        {"format": 1,
+         "current": {"%1$s": {"name": "%1$s.1", "base": {"term": 3, "index": 60}}},
+         "imports": {"%1$s": "%1$s.2"}}
+        """
+                        .formatted(FROM));
+
+        for (int start = 0; start < 2; start++) {
+            reopen();
+            assertThat(FamilyNames.in(dir))
+                    .containsExactlyInAnyOrder("default", "pg-" + FROM + ".1");
+            assertThat(positionOf(FROM)).isEqualTo(POSITION);
+            assertThat(stores.importedAt(FROM)).isEqualTo(new LogPosition(3, 60));
+        }
+        stores.handOver(FROM, TO);
+        assertThat(dir.resolve("groups.json"))
+                .as("0.6.0 needs the field")
+                .content()
+                .contains("\"imports\":{}");
     }
 
     @Test

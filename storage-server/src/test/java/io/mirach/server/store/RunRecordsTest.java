@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.LayerId;
 import io.mirach.raft.LogPosition;
-import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.format.LoggedRun;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,20 +31,14 @@ class RunRecordsTest {
 
     @Test
     void theRunsOfABatchShareRecords() {
-        assertThat(records(ChangeJournal.MAX_BYTES))
+        assertThat(records())
                 .containsExactly(
                         WRITTEN.subList(0, 48), WRITTEN.subList(48, 96), WRITTEN.subList(96, 100));
     }
 
-    @Test
-    void belowLevel4EachRunHasItsOwnSinceOlderReleasesReadOnlyOne() {
-        assertThat(records(0)).isEqualTo(WRITTEN.stream().map(List::of).toList());
-    }
-
-    private List<List<LoggedRun>> records(long journalBytes) {
+    private List<List<LoggedRun>> records() {
         try (StoreMemory memory = new StoreMemory(StoreConfigs.unflushed());
                 ChunkStores stores = ChunkStores.open(dir, memory)) {
-            stores.keepJournals(() -> journalBytes);
             ChunkStore store = stores.chunkStore(GROUP);
             try (SegmentWrites segment = new SegmentWrites(store);
                     ChunkBatch batch = store.begin()) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.LayerId;
 import io.mirach.raft.LogPosition;
-import io.mirach.server.store.copy.ChangeJournal;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.File;
 import java.nio.file.Path;
@@ -30,12 +29,10 @@ class SharedPlacesTest {
     private ChunkStore store;
     private LayerId layer = new LayerId(2);
     private long index;
-    private volatile long journalBytes = ChangeJournal.MAX_BYTES;
 
     @BeforeEach
     void open() {
         stores = ChunkStores.open(dir, memory);
-        stores.keepJournals(() -> journalBytes);
         store = stores.chunkStore(GROUP);
         store.opened(List.of());
     }
@@ -75,11 +72,9 @@ class SharedPlacesTest {
     }
 
     @Test
-    void belowLevel4AMergeWouldCopyBlocksOfSegmentsToo() {
+    void aMergeCopiesNoBlocksOfSegments() {
         writeAmongGarbage(1);
         assertThat(store.unshareableBytes()).isZero();
-        journalBytes = 0;
-        assertThat(store.unshareableBytes()).isPositive();
     }
 
     private void writeAmongGarbage(int version) {

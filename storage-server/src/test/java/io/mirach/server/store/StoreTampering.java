@@ -178,6 +178,29 @@ public final class StoreTampering {
         return List.of("pg-" + new GroupFamilies(dir).current(group).name(), "meta-" + group);
     }
 
+    public static void removeJournal(Path dir, UUID group) {
+        change(
+                dir,
+                group,
+                (db, handle) ->
+                        db.deleteRange(handle, ChunkKeys.journal(0), ChunkKeys.journal(-1L)));
+    }
+
+    /** Adds a column family beside a group's own, with one value. */
+    static void addFamily(Path dir, UUID group, String name) {
+        change(
+                dir,
+                group,
+                (db, own) -> {
+                    try (ColumnFamilyHandle added =
+                            db.createColumnFamily(
+                                    new ColumnFamilyDescriptor(
+                                            name.getBytes(StandardCharsets.UTF_8)))) {
+                        db.put(added, ChunkKeys.block(1, 0), value(77, 1));
+                    }
+                });
+    }
+
     /** Every block that there is gets a value whose checksum is wrong. */
     public static void damageAllBlocks(Path dir, UUID group) {
         change(

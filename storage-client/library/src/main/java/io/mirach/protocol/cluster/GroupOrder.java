@@ -155,17 +155,12 @@ public sealed interface GroupOrder
      * @param id drawn by the one who asks; a digest is fetched by it
      * @param only the data dirs that are to hash, at the pace of a backfill; empty: all of them, at
      *     the pace of a scrub
-     * @param piece from level 4 on; empty: the whole state
      */
-    record TakeDigest(
-            PlacementGroupId placementGroup,
-            long id,
-            List<UUID> only,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DigestPiece> piece)
+    record TakeDigest(PlacementGroupId placementGroup, long id, List<UUID> only, DigestPiece piece)
             implements GroupOrder {
         public TakeDigest {
             only = List.copyOf(only);
-            piece = Objects.requireNonNullElse(piece, Optional.empty());
+            Objects.requireNonNull(piece, "piece");
         }
     }
 }

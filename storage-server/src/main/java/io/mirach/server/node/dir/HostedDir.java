@@ -111,8 +111,7 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
                         machines.keySet(),
                         metaGroupId,
                         around.config().replication().logBytes());
-        stores.keepJournals(
-                () -> level.getAsInt() >= ClusterLevel.CHECKS_AT_APPLY ? shares.journalBytes() : 0);
+        stores.limitJournals(shares::journalBytes);
         this.diskTime = new DiskTime(Scheduler::nanoTime);
         try {
             this.host =
@@ -340,13 +339,11 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
     // ---- Backfills.Dir ----
 
     @Override
-    public Backfills.Space space() {
+    public long freeBytes() {
         try {
-            return new Backfills.Space(
-                    fileStore.getTotalSpace() - fileStore.getUnallocatedSpace(),
-                    fileStore.getUsableSpace());
+            return fileStore.getUsableSpace();
         } catch (IOException gone) {
-            return new Backfills.Space(0, 0);
+            return 0;
         }
     }
 

@@ -71,12 +71,12 @@ public final class ChangeJournal {
     private long openAfter;
     // Whatever changed after this entry is still to be noted.
     private long lastIndex;
-    private long maxBytes;
     private long startOffset;
     private long endOffset;
 
     /**
-     * @param allowedBytes 0 while no journal may be begun; one that exists goes on, without a gap
+     * A store without a journal, as data from below level 4 is, begins one behind {@code
+     * appliedIndex}.
      */
     public ChangeJournal(ColumnFamily family, long appliedIndex, LongSupplier allowedBytes) {
         this.allowedBytes = allowedBytes;
@@ -115,11 +115,6 @@ public final class ChangeJournal {
     /** The batch under way takes effect, and ends with this entry. */
     public void commit(long index) {
         endEntry(index);
-        maxBytes = allowedBytes.getAsLong();
-        if (maxBytes == 0 && endOffset == 0) {
-            lastIndex = index;
-            return;
-        }
         for (Range range : ranges) {
             if (!open.isReadable()) {
                 openAfter = lastIndex;
@@ -152,7 +147,8 @@ public final class ChangeJournal {
     /** Adds the committed entries to the batch with their changes; {@link #written} follows. */
     public void addTo(WriteBatch batch, ColumnFamilyHandle handle) throws RocksDBException {
         closeRecord();
-        if (maxBytes > 0 && endOffset - startOffset > maxBytes) {
+        long maxBytes = allowedBytes.getAsLong();
+        if (endOffset - startOffset > maxBytes) {
             long kept = endOffset - maxBytes + maxBytes / TRIMMED_PART;
             batch.deleteRange(handle, ChunkKeys.journal(startOffset), ChunkKeys.journal(kept));
             startOffset = kept;

@@ -70,8 +70,8 @@ public final class StateExport implements AutoCloseable {
         return !closed;
     }
 
-    /** Blocks and markers in the extents that changed after the entry {@code since}. */
-    public long countBlocks(long since) {
+    /** Counts blocks and markers. */
+    public long countBlocks() {
         return reading(
                 (db, handle, options) -> {
                     long count = 0;
@@ -79,10 +79,8 @@ public final class StateExport implements AutoCloseable {
                         iterator.seek(ChunkKeys.first(ChunkKeys.EXTENT));
                         for (; RecordScan.isAt(iterator, ChunkKeys.EXTENT); iterator.next()) {
                             ExtentRecord extent = extent(iterator);
-                            if (extent.lastChangedIndex() > since) {
-                                count += extent.present().cardinality();
-                                count += extent.zero().cardinality();
-                            }
+                            count += extent.present().cardinality();
+                            count += extent.zero().cardinality();
                         }
                         iterator.status();
                     }
@@ -91,42 +89,16 @@ public final class StateExport implements AutoCloseable {
     }
 
     /**
-     * Reads a page.
-     *
-     * @param from empty at the beginning, else what the page before said is next
-     * @param since extents that did not change after this entry are left out; -1 leaves out none
-     * @param maxBytes of entries
-     * @throws DamagedBlockException if a block is not intact here
-     */
-    public StatePage read(byte[] from, long since, int maxBytes, ByteBufAllocator allocator) {
-        return read(
-                from,
-                since,
-                maxBytes,
-                allocator,
-                damage -> {
-                    throw damage;
-                });
-    }
-
-    /**
-     * The same, but blocks that are not intact are left out, and told of. So is each that lies in
+     * Reads a page. Blocks that are not intact are left out, and told of. So is each that lies in
      * an extent whose record does not have it.
+     *
+     * @param from a record, or what the page before said is next
+     * @param until the record before which the pages end
+     * @param maxBytes of entries
      */
-    public StatePage read(
-            byte[] from,
-            long since,
-            int maxBytes,
-            ByteBufAllocator allocator,
-            Consumer<DamagedBlockException> damaged) {
-        return read(from, ChunkKeys.endOfRecords(), since, maxBytes, allocator, damaged);
-    }
-
-    /** The same, but the stream ends before the record {@code until}. */
     StatePage read(
             byte[] from,
             byte[] until,
-            long since,
             int maxBytes,
             ByteBufAllocator allocator,
             Consumer<DamagedBlockException> damaged) {
@@ -136,8 +108,7 @@ public final class StateExport implements AutoCloseable {
                     reading(
                             (db, handle, options) -> {
                                 try (PageReader reader =
-                                        new PageReader(
-                                                db, handle, options, since, entries, maxBytes)) {
+                                        new PageReader(db, handle, options, entries, maxBytes)) {
                                     byte[] rest = reader.readFrom(from, until);
                                     reader.page.finish().forEach(damaged);
                                     return rest;
@@ -199,7 +170,6 @@ public final class StateExport implements AutoCloseable {
         private final RocksDB db;
         private final ColumnFamilyHandle handle;
         private final ReadOptions options;
-        private final long since;
         private final ByteBuf entries;
         private final int maxBytes;
         private final PageBlocks page;
@@ -209,13 +179,11 @@ public final class StateExport implements AutoCloseable {
                 RocksDB db,
                 ColumnFamilyHandle handle,
                 ReadOptions options,
-                long since,
                 ByteBuf entries,
                 int maxBytes) {
             this.db = db;
             this.handle = handle;
             this.options = options;
-            this.since = since;
             this.entries = entries;
             this.maxBytes = maxBytes;
             this.page = new PageBlocks(segments, entries);
@@ -224,30 +192,22 @@ public final class StateExport implements AutoCloseable {
 
         /** Returns what comes next; empty at the end. */
         byte[] readFrom(byte[] from, byte[] until) throws RocksDBException {
-            boolean isBlock = ChunkKeys.isBlock(from);
-            if (isBlock) {
+            if (ChunkKeys.isBlock(from)) {
                 byte[] rest = restOfExtent(ChunkKeys.layerOf(from), ChunkKeys.blockOf(from));
                 if (rest.length > 0) {
                     return rest;
                 }
             } else {
-                records.seek(from.length == 0 ? ChunkKeys.first(ChunkKeys.VOLUME) : from);
+                records.seek(from);
             }
             for (; isRecord() && ChunkKeys.compare(records.key(), until) < 0; records.next()) {
                 byte[] key = records.key();
                 byte[] value = records.value();
-                boolean isExtent = ChunkKeys.isRecord(key, ChunkKeys.EXTENT);
-                if (isExtent && !ChunkKeys.isRecord(from, ChunkKeys.EXTENT) && !isBlock) {
-                    return key; // Tables and extents never share a page.
-                }
-                if (isExtent && extent(records).lastChangedIndex() <= since) {
-                    continue;
-                }
                 if (!fits(StatePage.size(key, value))) {
                     return key;
                 }
                 StatePage.put(entries, key, value);
-                if (isExtent) {
+                if (ChunkKeys.isRecord(key, ChunkKeys.EXTENT)) {
                     byte[] rest = blocks(key, 0);
                     if (rest.length > 0) {
                         return rest;

@@ -4,8 +4,8 @@ import io.mirach.server.store.format.ChunkKeys;
 import io.netty.buffer.ByteBuf;
 
 /**
- * A piece of a placement group's state on its way to another replica: keys and values as stored, in
- * the stream's order. First come the tables ({@link ChunkKeys}, types 2 to 6); then the extents in
+ * A page of a group's state. In a backfill its entries are opaque. For a digest they are keys and
+ * values as stored. First come the tables ({@link ChunkKeys}, types 2 to 6); then the extents in
  * the order of their keys, each as its record and the blocks and markers that the record names.
  *
  * <pre>

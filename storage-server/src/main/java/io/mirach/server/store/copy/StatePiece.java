@@ -43,13 +43,6 @@ public final class StatePiece {
         this.state = state;
     }
 
-    /** Everything, in the order that is hashed below level 4. */
-    public static StatePiece whole(StateExport state) {
-        StatePiece whole = new StatePiece(state);
-        whole.spans.add(new Span(new byte[0], ChunkKeys.endOfRecords(), true));
-        return whole;
-    }
-
     /** Where the piece ends follows from the extent records, so equal replicas agree on it. */
     public static StatePiece of(StateExport state, DigestPiece order) {
         StatePiece piece = new StatePiece(state);
@@ -133,7 +126,7 @@ public final class StatePiece {
         Span span = spans.remove();
         StatePage page =
                 span.withBlocks()
-                        ? state.read(span.from(), span.until(), -1, maxBytes, allocator, damaged)
+                        ? state.read(span.from(), span.until(), maxBytes, allocator, damaged)
                         : state.reading(
                                 (db, handle, options) -> {
                                     try (RocksIterator records = db.newIterator(handle, options)) {

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -41,13 +40,11 @@ public final class Defragmenter implements IdleRewrites.Steps {
     private final ChangedRegions changes;
     private final Mover mover;
     private final FreeSpace freeSpace;
-    private final BooleanSupplier isAtLevel4;
     private final long quietNanos;
     // What is left of the region under way.
     private Optional<Extent.Range> rest = Optional.empty();
 
     /**
-     * @param isAtLevel4 below that level, moved blocks would become values of RocksDB
      * @param quiet how long an extent must be unchanged; zero turns defragmentation off
      */
     public Defragmenter(
@@ -55,19 +52,17 @@ public final class Defragmenter implements IdleRewrites.Steps {
             ChangedRegions changes,
             Mover mover,
             FreeSpace freeSpace,
-            BooleanSupplier isAtLevel4,
             Duration quiet) {
         this.family = family;
         this.changes = changes;
         this.mover = mover;
         this.freeSpace = freeSpace;
-        this.isAtLevel4 = isAtLevel4;
         this.quietNanos = TimeUnit.NANOSECONDS.convert(quiet);
     }
 
     @Override
     public Work step() {
-        if (quietNanos == 0 || !isAtLevel4.getAsBoolean() || !hasSpace() || !hasRegion()) {
+        if (quietNanos == 0 || !hasSpace() || !hasRegion()) {
             return Work.NONE;
         }
         Step step = new Step();

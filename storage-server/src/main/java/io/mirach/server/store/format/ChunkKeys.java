@@ -26,9 +26,9 @@ import java.util.Arrays;
  *   124 u64 segment, u32 offset        blocks that lie in the Raft log: u64 layer, u64 first block,
  *                                      u32 blocks; this replica's own, not replicated
  *   124 u64 segment, u32 0, u64 layer, the same of a stripe that took places over from another
- *       u64 stripe                     layer; from level 4 on
+ *       u64 stripe                     layer
  *   125                                by builds between releases, see {@code ChunkStores.chunkStore}
- *   126                                {@code ImportRecord}; this replica's own, not replicated
+ *   126                                left by a backfill below level 4; ignored
  *   127 u64 layer                      a hint of older releases to free space; ignored
  * </pre>
  */
@@ -136,10 +136,6 @@ public final class ChunkKeys {
 
     public static byte[] journal(long offset) {
         return record(JOURNAL, 8).putLong(offset).array();
-    }
-
-    public static byte[] importing() {
-        return record(IMPORT, 0).array();
     }
 
     /** Before all records of a type. */

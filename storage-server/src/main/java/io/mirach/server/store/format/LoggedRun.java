@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * Blocks in a row that came to lie in a segment. Whether they still do, only the records of their
- * stripes say. A record has runs of one segment, and below level 4 only one.
+ * stripes say. A record has runs of one segment.
  *
  * <pre>
  * key: the segment, and the offset of the first block's data

@@ -5,7 +5,6 @@ import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.LoggedRun;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDBException;
@@ -19,13 +18,8 @@ import org.rocksdb.WriteBatch;
 public final class NewRuns {
     private record Runs(LoggedBlock first, List<LoggedRun> all) {}
 
-    private final BooleanSupplier isAtLevel4;
     private final List<Runs> records = new ArrayList<>();
     private @Nullable LoggedBlock lastPlace;
-
-    public NewRuns(BooleanSupplier isAtLevel4) {
-        this.isAtLevel4 = isAtLevel4;
-    }
 
     /**
      * @param place no block has had it before, since it may become a record's key
@@ -44,7 +38,7 @@ public final class NewRuns {
                         new LoggedRun(layer, last.firstBlock(), last.blockCount() + 1));
                 return;
             }
-            if (runs.size() < LoggedRun.MAX_PER_RECORD && isAtLevel4.getAsBoolean()) {
+            if (runs.size() < LoggedRun.MAX_PER_RECORD) {
                 runs.add(new LoggedRun(layer, block, 1));
                 return;
             }

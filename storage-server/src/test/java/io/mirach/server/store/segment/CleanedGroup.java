@@ -43,7 +43,7 @@ final class CleanedGroup implements Mover, AutoCloseable {
     private final TestFamily opened;
     private final SegmentFiles files;
     private final RecordVersion version = new RecordVersion();
-    private final NewRuns runs = new NewRuns(() -> true);
+    private final NewRuns runs = new NewRuns();
     private final SpaceReclaimer reclaimer;
 
     /**
