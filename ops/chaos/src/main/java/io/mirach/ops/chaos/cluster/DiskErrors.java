@@ -31,12 +31,12 @@ public final class DiskErrors {
     /**
      * Compiles the library into {@code folder}, if it can be compiled.
      *
-     * @param launcher {@code bin/mirach}, beside which the source lies
+     * @param sources the folder of the C files
      */
-    static DiskErrors compile(Path launcher, Path folder) {
+    static DiskErrors compile(Path sources, Path folder) {
         try {
             return new DiskErrors(
-                    Optional.of(PreloadLibrary.compile(launcher, folder, "disk-error")), "");
+                    Optional.of(PreloadLibrary.compile(sources, folder, "disk-error")), "");
         } catch (ShellException e) {
             return new DiskErrors(Optional.empty(), e.getMessage());
         }

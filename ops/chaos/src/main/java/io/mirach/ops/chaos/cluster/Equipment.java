@@ -41,24 +41,28 @@ public final class Equipment {
     /**
      * Compiles and tries what is asked for, where that can be done.
      *
-     * @param launcher {@code bin/mirach}, beside which the sources lie
+     * @param launcher {@code bin/mirach} of a distribution, which has the sources in {@code chaos}
      * @param folder for all that nodes leave
      */
     public static Equipment build(Path launcher, Path folder, Set<Gear> wanted) {
+        return build(launcher, launcher.resolveSibling("../chaos").normalize(), folder, wanted);
+    }
+
+    static Equipment build(Path launcher, Path sources, Path folder, Set<Gear> wanted) {
         return new Equipment(
                 launcher,
                 folder,
                 wanted.contains(Gear.DISK_ERRORS)
-                        ? DiskErrors.compile(launcher, folder)
+                        ? DiskErrors.compile(sources, folder)
                         : DiskErrors.none(),
                 wanted.contains(Gear.POWER_LOSS)
-                        ? PowerLossProgram.compile(launcher, folder)
+                        ? PowerLossProgram.compile(sources, folder)
                         : PowerLossProgram.none(),
                 wanted.contains(Gear.WALL_CLOCK)
-                        ? WallClocks.compile(launcher, folder)
+                        ? WallClocks.compile(sources, folder)
                         : WallClocks.none(),
                 wanted.contains(Gear.HOST_NAMES)
-                        ? HostNames.compile(launcher, folder)
+                        ? HostNames.compile(sources, folder)
                         : HostNames.none(),
                 wanted.contains(Gear.SMALL_DISK)
                         ? SmallDisk.unavailable(folder)

@@ -49,13 +49,13 @@ public final class HostNames {
     /**
      * Compiles the library into {@code folder}, if it can be compiled.
      *
-     * @param launcher {@code bin/mirach}, beside which the source lies
+     * @param sources the folder of the C files
      */
-    static HostNames compile(Path launcher, Path folder) {
+    static HostNames compile(Path sources, Path folder) {
         Path hosts = folder.resolve(FILE);
         try {
             Files.writeString(hosts, "127.0.0.1 localhost\n127.0.0.1 " + ownName() + "\n");
-            Path library = PreloadLibrary.compile(launcher, folder, "slow-names");
+            Path library = PreloadLibrary.compile(sources, folder, "slow-names");
             HostNames names = new HostNames(Optional.of(library), hosts, "");
             InetAddress.getByName(names.name("127.0.0.1"));
             return names;

@@ -26,10 +26,10 @@ final class PowerLossProgram {
     /**
      * Compiles it into {@code folder}, if it can be compiled.
      *
-     * @param launcher {@code bin/mirach}, beside which the source lies
+     * @param sources the folder of the C files
      */
-    static PowerLossProgram compile(Path launcher, Path folder) {
-        Path source = launcher.resolveSibling("../chaos/power-loss.c").normalize();
+    static PowerLossProgram compile(Path sources, Path folder) {
+        Path source = sources.resolve("power-loss.c");
         Path program = folder.resolve("power-loss");
         if (!Files.isWritable(Path.of("/dev/fuse"))) {
             return new PowerLossProgram(Optional.empty(), "/dev/fuse cannot be used");

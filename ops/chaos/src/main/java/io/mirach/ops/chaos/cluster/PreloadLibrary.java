@@ -9,12 +9,12 @@ final class PreloadLibrary {
     /**
      * Fails with {@link ShellException} if it cannot be compiled.
      *
-     * @param launcher {@code bin/mirach}, beside which the source lies
+     * @param sources the folder of the C files
      * @param folder for the library
      * @param name of the source, without its {@code .c}
      */
-    static Path compile(Path launcher, Path folder, String name) {
-        Path source = launcher.resolveSibling("../chaos/" + name + ".c").normalize();
+    static Path compile(Path sources, Path folder, String name) {
+        Path source = sources.resolve(name + ".c");
         Path library = folder.resolve(name + ".so");
         Shell.run(
                 "cc",

@@ -29,10 +29,10 @@ final class WallClocks {
     }
 
     /** Compiles the library into {@code folder}, if it can be compiled. */
-    static WallClocks compile(Path launcher, Path folder) {
+    static WallClocks compile(Path sources, Path folder) {
         try {
             return new WallClocks(
-                    Optional.of(PreloadLibrary.compile(launcher, folder, "wall-clock")), "");
+                    Optional.of(PreloadLibrary.compile(sources, folder, "wall-clock")), "");
         } catch (ShellException e) {
             return new WallClocks(Optional.empty(), e.getMessage());
         }

@@ -44,7 +44,9 @@ class PowerLossDiskTest {
      */
     static PowerLossDisk mount(Path folder, Path mountPoint) {
         Path launcher = Path.of("../bin/mirach").toAbsolutePath();
-        Equipment equipment = Equipment.build(launcher, folder, Set.of(Gear.POWER_LOSS));
+        Equipment equipment =
+                Equipment.build(
+                        launcher, Path.of("").toAbsolutePath(), folder, Set.of(Gear.POWER_LOSS));
         assumeThat(equipment.lacks(Set.of(Gear.POWER_LOSS))).isEmpty();
         PowerLossDisk disk = equipment.powerLossDisk(mountPoint).orElseThrow();
         disk.mount();

@@ -61,7 +61,7 @@ class SharedRoundTest {
     @Test
     void anIoErrorAtCompletionOrSubmissionFailsOnlyItsOwnFile() throws Exception {
         assumeThat(Files.getFileStore(folder).type()).isIn("ext4", "xfs");
-        DiskErrors errors = DiskErrors.compile(Path.of("../bin/mirach").toAbsolutePath(), folder);
+        DiskErrors errors = DiskErrors.compile(Path.of("").toAbsolutePath(), folder);
         assumeThat(errors.unavailable()).isEmpty();
         Path output = folder.resolve("output");
         ProcessBuilder builder =
