@@ -21,6 +21,11 @@ usage() {
     exit 2
 }
 
+require() { # PROGRAM...
+    local program
+    for program; do command -v "$program" >/dev/null || die "there is no $program in PATH" 'install it'; done
+}
+
 # Repeats the command until it succeeds, for at most $patience seconds. Its last output stays in the file 'answer'.
 # A rig may set $between_tries to a command that checks what must hold meanwhile.
 await_that() { # FACT COMMAND...

@@ -1,10 +1,6 @@
 # shellcheck shell=bash
-# A closed cluster with a gateway, a real Vault, and the encrypted project bank. Set $root and $network first.
-# shellcheck source=ops/testing/growth/steps.sh
-. "${root:?}/ops/testing/growth/steps.sh"
-require vault fio jq curl
-# Without an address, one of Vault's libraries starts a D-Bus daemon.
-export VAULT_ADDR=http://${network:?}.9:8200 DBUS_SESSION_BUS_ADDRESS=disabled: CHECKPOINT_DISABLE=1 no_proxy='*'
+# For clusters.sh: a closed cluster with a gateway, a real Vault, and the encrypted project bank.
+# shellcheck disable=SC2154 # clusters.sh sets the folders and the network
 
 ask() { # PATH [CURL_OPTION...]; as root on the first node
     curl -sS --fail-with-body -m 15 --unix-socket state-1/admin.sock "${@:2}" "http://localhost/v1/$1"
@@ -19,6 +15,8 @@ vault_token() { # POLICY...
 }
 
 start_vault() {
+    # Without an address, one of Vault's libraries starts a D-Bus daemon.
+    export VAULT_ADDR=http://$network.9:8200 DBUS_SESSION_BUS_ADDRESS=disabled: CHECKPOINT_DISABLE=1 no_proxy='*'
     root_token=$(openssl rand -hex 16)
     HOME=$work VAULT_DEV_ROOT_TOKEN_ID=$root_token serve vault vault server -dev -dev-no-store-token -dev-listen-address="${VAULT_ADDR#*//}"
     expect 'Vault is up' grep -q '^Root Token' vault.log
@@ -28,19 +26,13 @@ start_vault() {
         sed -n '/^vault policy write mirach-worker/,/^```/p' "$root/docs/keys.md"
     } | grep -v '^```' | HOME=$work VAULT_TOKEN=$root_token sh -e >/dev/null
     (umask 077 && vault_token mirach-node >node.token && vault_token mirach-worker >worker.token)
+    node_token=$work/node.token
     VAULT_TOKEN=$(vault_token mirach-master-keys mirach-officer)
     export VAULT_TOKEN
 }
 
-start_cluster() { # MORE_ADDRESSES
-    start_vault
-    node_setting="transit: {address: '$VAULT_ADDR', token-file: $work/node.token}"$'\n'"${node_limits:-}"
-    encrypted_cluster "$1"
-}
-
-encrypted_cluster() { # MORE_ADDRESSES; Vault is running
-    closed_cluster "$network" '' "$1"
-    expect 'the gateway is up' holds gateways 'any(.[]; .state == "UP")'
+encrypted_cluster() { # MORE_ADDRESSES [NODE_SETTING]; Vault is running
+    closed_cluster '' "$1" "transit: {address: '$VAULT_ADDR', token-file: $node_token}"$'\n'"${2:-}"
     cli project set bank >/dev/null
     cli master-key create bank >/dev/null
     cli master-key check bank >/dev/null

@@ -1,9 +1,15 @@
 # shellcheck shell=bash
 # What runs outside of the guest: Mirach's storage nodes and Kubernetes' control plane.
 
+# shellcheck source=ops/testing/lib.sh
+. "${here:?}/../lib.sh"
+
 # Also the first address for services, so that pods find the API server without kube-proxy.
 outside=192.0.2.1
 guest=192.0.2.2
+
+# Emulation on a busy machine is slow.
+patience=900 retry_seconds=1
 
 cache=$(realpath -m "${MIRACH_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/mirach}/kubelet")
 version=1.34.3
@@ -13,18 +19,6 @@ install_kubernetes() {
   mkdir -p "$cache"
   [ -d "$tools" ] || micromamba create --yes --quiet --prefix "$tools" --channel conda-forge \
     kubernetes-{server,node,client}=$version etcd grpcurl
-}
-
-# await COMMAND...: until it succeeds. Emulation on a busy machine is slow.
-await() {
-  local end=$((SECONDS + ${patience:-900}))
-  until "$@" >await.log 2>&1; do
-    if [ $SECONDS -gt $end ]; then
-      echo "waited in vain for: $*" | cat - await.log >&2
-      return 1
-    fi
-    sleep 1
-  done
 }
 
 make_network() {

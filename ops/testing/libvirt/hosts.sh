@@ -2,20 +2,6 @@
 # its name. They share one network.
 # shellcheck shell=bash disable=SC2016,SC2154 # inner shells expand the quotes; check sets the folders
 
-fail() {
-    echo "error: $*" >&2
-    exit 1
-}
-
-# await COMMAND...: repeats it until it succeeds.
-await() {
-    local deadline=$((SECONDS + 180))
-    until "$@" >/dev/null 2>&1; do
-        ((SECONDS < deadline)) || fail "waited in vain for: $*"
-        sleep 0.2
-    done
-}
-
 # example PAGE TEXT: prints the one code block of the manual's page that contains the text.
 example() {
     awk -v text="$2" '

@@ -1,29 +1,13 @@
 # shellcheck shell=bash
 # Debian hosts in namespaces, each with its own systemd, udev, root file system and address, and an S3 server.
 # The caller has mount and network namespaces of its own, sets $here to this folder, and begins with make_work.
+. "${here:?}/../lib.sh"
 declare -A addresses disks machines releases
 cgroup=''
-
-fail() {
-    echo "error: $*" >&2
-    exit 1
-}
-
-say() {
-    printf '%4d s  %s\n' $SECONDS "$*"
-}
 
 # The hosts reach no mirror, so this includes what Mirach's packages depend on.
 debian() { # RELEASE
     "${here:?}/../debian" "$1" systemd-sysv dbus udev iproute2 adduser default-jre-headless qemu-utils e2fsprogs
-}
-
-await() { # WHAT COMMAND...
-    local limit=$((SECONDS + 180))
-    until "${@:2}" >awaited 2>&1; do
-        ((SECONDS < limit)) || fail "timed out waiting until $1: $(cat awaited)"
-        sleep 0.3
-    done
 }
 
 make_site() { # PACKAGES
@@ -74,7 +58,7 @@ start_s3() { # ACCESS-KEY SECRET-KEY
         -master.telemetry=false -master.peers=none -master.volumeSizeLimitMB=256 -volume.max=50 -volume.minFreeSpace=0 \
         -s3 -s3.port=443 -s3.key.file=s3.key -s3.cert.file=s3.pem -s3.port.iceberg=0 \
         -s3.localSocket=s3.sock -filer.localSocket=filer.sock
-    await "the bucket exists" curl -sS --fail-with-body --noproxy '*' --resolve s3.example.org:443:10.0.0.254 \
+    await_that "the bucket exists" curl -sS --fail-with-body --noproxy '*' --resolve s3.example.org:443:10.0.0.254 \
         --cacert s3.pem --aws-sigv4 aws:amz:us-east-1:s3 --user "$1:$2" \
         -H "x-amz-content-sha256: $(sha256sum </dev/null | cut -c 1-64)" -X PUT https://s3.example.org/backups
 }
@@ -132,7 +116,7 @@ has_booted() ( # HOST
 
 await_boot() { # HOST...
     local host
-    for host; do await "$host has booted" has_booted "$host"; done
+    for host; do await_that "$host has booted" has_booted "$host"; done
     say "booted: $*"
 }
 
@@ -144,7 +128,7 @@ shows() { # JQ-CONDITION ARGUMENT...
 }
 
 await_health() {
-    await "the cluster is healthy" shows '.health == "OK"' status
+    await_that "the cluster is healthy" shows '.health == "OK"' status
 }
 
 uri() { # VOLUME
@@ -160,7 +144,7 @@ power_off() { # HOST...
     # For systemd, this signal is 'systemctl poweroff'.
     for host; do kill -RTMIN+4 "$(init_of "$host")"; done
     for host; do
-        await "$host has shut down" is_off "$host"
+        await_that "$host has shut down" is_off "$host"
         unset "machines[$host]"
     done
 }
@@ -168,7 +152,7 @@ power_off() { # HOST...
 remove_site() {
     if [[ $cgroup = */mirach-tutorial.* ]]; then
         echo 1 >"$cgroup/cgroup.kill"
-        (await "the hosts have stopped" grep -x 'populated 0' "$cgroup/cgroup.events")
+        (await_that "the hosts have stopped" grep -x 'populated 0' "$cgroup/cgroup.events")
         find "$cgroup" -depth -type d -delete
     fi
     wait
