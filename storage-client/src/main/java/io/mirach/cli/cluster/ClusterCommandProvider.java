@@ -14,7 +14,7 @@ public final class ClusterCommandProvider implements CommandProvider {
                 new NodeCommands(),
                 new DiskCommands(),
                 new PoolCommands(),
-                new LevellingCommands(),
+                new RebalanceCommands(),
                 new CanLoseCommand(),
                 new AdviseCommand(),
                 new EventsCommand(),

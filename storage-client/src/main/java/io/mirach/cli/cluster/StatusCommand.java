@@ -186,10 +186,10 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + (pgs.unserved() > 0 ? ", " + pgs.unserved() + " NOT SERVED" : ""));
         pgs.copying().ifPresent(copying -> out.println("  backfill     " + copying(copying)));
         status.levelling().ifPresent(view -> printLevelling(view, out));
-        LevellingCommands.summary(slots).ifPresent(text -> out.println("  slots        " + text));
+        RebalanceCommands.summary(slots).ifPresent(text -> out.println("  slots        " + text));
         slots.moving().stream()
                 .limit(MOVES_SHOWN)
-                .forEach(move -> out.println("               " + LevellingCommands.wording(move)));
+                .forEach(move -> out.println("               " + RebalanceCommands.wording(move)));
         out.println(
                 "  volumes      "
                         + volumes.total()
@@ -219,10 +219,10 @@ public final class StatusCommand extends ReadCommand<StatusView> {
     }
 
     private static void printLevelling(LevellingView view, PrintWriter out) {
-        LevellingCommands.summary(view).ifPresent(text -> out.println("  rebalancing  " + text));
+        RebalanceCommands.summary(view).ifPresent(text -> out.println("  rebalancing  " + text));
         view.moving().stream()
                 .limit(MOVES_SHOWN)
-                .forEach(move -> out.println("               " + LevellingCommands.wording(move)));
+                .forEach(move -> out.println("               " + RebalanceCommands.wording(move)));
     }
 
     private static String backups(StatusView.Backups backups) {

@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 
 /**
  * Decides which replicas move, and where to: away from nodes and disks that are being emptied, stay
- * away or are lost, and then as the {@link LevelPlan} says. One move of a group at a time, and one
- * to a disk, whose copies would only wait for one another. Pure.
+ * away or are lost, and then as the {@link RebalancePlan} says. One move of a group at a time, and
+ * one to a disk, whose copies would only wait for one another. Pure.
  */
 final class MovePlan {
 
@@ -102,7 +102,7 @@ final class MovePlan {
                                             new Prospect.Move(
                                                     group.seen.group(), move, group.bytes, true)));
         }
-        LevelPlan.moves(load)
+        RebalancePlan.moves(load)
                 .forEach(
                         each ->
                                 moves.add(
@@ -135,7 +135,7 @@ final class MovePlan {
         }
         if (Layout.of(image).levelling() == Layout.Levelling.ON
                 && !load.sight.disks().isFilling()) {
-            LevelPlan.moves(load).forEach(this::level);
+            RebalancePlan.moves(load).forEach(this::level);
         }
         return steps;
     }
@@ -341,7 +341,7 @@ final class MovePlan {
     }
 
     /** It waits only for its own group and its two dirs. */
-    private void level(LevelPlan.Move planned) {
+    private void level(RebalancePlan.Move planned) {
         GroupInSight group = planned.group().seen;
         ReplicaMove move = planned.move();
         if (planned.ready()

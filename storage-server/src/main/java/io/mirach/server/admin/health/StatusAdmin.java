@@ -21,8 +21,8 @@ import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.admin.leader.DiskReports;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
-import io.mirach.server.admin.pool.LevellingReport;
 import io.mirach.server.admin.pool.MoveReport;
+import io.mirach.server.admin.pool.RebalanceReport;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.Upgrade;
 import io.mirach.server.cluster.observation.HeartbeatReply;
@@ -229,7 +229,7 @@ public final class StatusAdmin {
         DiskEncryptionReport encryption =
                 DiskEncryptionReport.of(leader.state(), image, observations::of);
         StatusView whole =
-                status.with(new LevellingReport(image, sight, observations).of(prospect))
+                status.with(new RebalanceReport(image, sight, observations).of(prospect))
                         .withReasons(
                                 new PlacementHealth(image, sight, prospect, access.state())
                                         .reasons())

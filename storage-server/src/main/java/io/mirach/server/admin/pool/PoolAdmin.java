@@ -98,7 +98,7 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
     public LevellingView levelling() throws InterruptedException {
         ClusterImage image = observed();
         ClusterSight sight = outlook.sight(image);
-        return new LevellingReport(image, sight, seen).of(PlacementDriver.prospect(image, sight));
+        return new RebalanceReport(image, sight, seen).of(PlacementDriver.prospect(image, sight));
     }
 
     public LevellingView setLevelling(LevellingRequest request) throws InterruptedException {

@@ -166,7 +166,7 @@ class PoolReportsTest {
     }
 
     private LevellingView levelling() {
-        return new LevellingReport(
+        return new RebalanceReport(
                         cluster.image(), cluster.sight(), new NodeObservations(() -> 0, () -> 4))
                 .of(PlacementDriver.prospect(cluster.image(), cluster.sight()));
     }

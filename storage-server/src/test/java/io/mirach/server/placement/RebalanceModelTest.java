@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Clusters grow and shrink, and come to rest with level disks and leaders. */
-class LevellingModelTest {
+class RebalanceModelTest {
     private static final long GIB = 1L << 30;
 
     private SimulatedCluster cluster = new SimulatedCluster(1);

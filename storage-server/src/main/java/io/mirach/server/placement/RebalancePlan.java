@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * Plays levelling through to its end. Choosing only among the disks that are idle now would move
  * replicas to the second best place, and later again. Pure, but it changes the {@link Load}.
  */
-final class LevelPlan {
+final class RebalancePlan {
     /** A data dir may be so far from the mean. */
     private static final double TOLERANCE = 0.1;
 
@@ -45,12 +45,12 @@ final class LevelPlan {
     // By an earlier stage.
     private final Set<Replica> changed = new HashSet<>();
 
-    private LevelPlan(Load load) {
+    private RebalancePlan(Load load) {
         this.load = load;
     }
 
     static List<Move> moves(Load load) {
-        LevelPlan plan = new LevelPlan(load);
+        RebalancePlan plan = new RebalancePlan(load);
         plan.spread();
         for (List<Dir> ofClass : load.classes()) {
             List<Dir> known =

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** What levelling moves, and how long that will take. Any thread. */
-public record LevellingReport(ClusterImage image, ClusterSight sight, NodeObservations seen) {
+public record RebalanceReport(ClusterImage image, ClusterSight sight, NodeObservations seen) {
 
     // For the changes of a group's members.
     private static final int SECONDS_PER_MOVE = 5;

@@ -30,11 +30,11 @@ import picocli.CommandLine.Option;
         },
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
-            LevellingCommands.Show.class,
-            LevellingCommands.Pause.class,
-            LevellingCommands.Resume.class
+            RebalanceCommands.Show.class,
+            RebalanceCommands.Pause.class,
+            RebalanceCommands.Resume.class
         })
-public final class LevellingCommands {
+public final class RebalanceCommands {
     @Command(
             name = "show",
             aliases = "status",
