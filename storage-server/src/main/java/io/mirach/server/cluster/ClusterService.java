@@ -41,6 +41,7 @@ import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.ReplayOnly;
 import io.mirach.server.metadata.SealCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.transport.RequestHandler;
@@ -171,6 +172,7 @@ public final class ClusterService {
                 || command instanceof TrustCommand
                 || command instanceof SealCommand
                 || command instanceof AuditCommand
+                || command instanceof ReplayOnly
                 || command instanceof KeyCommand
                 || command instanceof CheckedOrder;
     }

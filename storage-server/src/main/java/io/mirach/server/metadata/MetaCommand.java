@@ -36,12 +36,12 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = GroupCommand.ReplicaRebuilt.class, name = "replica-rebuilt"),
     @JsonSubTypes.Type(value = GroupCommand.NoteProof.class, name = "note-proof"),
     @JsonSubTypes.Type(value = VolumeCommand.CreateVolume.class, name = "create-volume"),
-    @JsonSubTypes.Type(value = VolumeCommand.SetStrictReads.class, name = "set-strict-reads"),
+    @JsonSubTypes.Type(value = ReplayOnly.SetStrictReads.class, name = "set-strict-reads"),
     @JsonSubTypes.Type(value = VolumeCommand.SetOptions.class, name = "set-volume-options"),
     @JsonSubTypes.Type(value = VolumeCommand.SetIoLimits.class, name = "set-io-limits"),
     @JsonSubTypes.Type(value = VolumeCommand.SetLabels.class, name = "set-labels"),
     @JsonSubTypes.Type(value = VolumeCommand.SetSchedule.class, name = "set-schedule"),
-    @JsonSubTypes.Type(value = VolumeCommand.SetProject.class, name = "set-project"),
+    @JsonSubTypes.Type(value = ReplayOnly.SetProject.class, name = "set-project"),
     @JsonSubTypes.Type(value = VolumeCommand.SetProjectLimits.class, name = "set-project-limits"),
     @JsonSubTypes.Type(value = VolumeCommand.RemoveProject.class, name = "remove-project"),
     @JsonSubTypes.Type(value = VolumeCommand.ResizeVolume.class, name = "resize-volume"),
@@ -170,7 +170,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = AlertCommand.AddSealed.class, name = "add-sealed-alert"),
     @JsonSubTypes.Type(value = TrustCommand.Rotate.class, name = "rotate-ca"),
     @JsonSubTypes.Type(value = TrustCommand.Certified.class, name = "certified"),
-    @JsonSubTypes.Type(value = AuditCommand.Ordered.class, name = "ordered"),
+    @JsonSubTypes.Type(value = ReplayOnly.Ordered.class, name = "ordered"),
     @JsonSubTypes.Type(value = CheckedOrder.class, name = "checked-order"),
     @JsonSubTypes.Type(value = AuditCommand.Noted.class, name = "noted"),
     @JsonSubTypes.Type(value = AuditCommand.Refused.class, name = "refused"),
@@ -202,6 +202,7 @@ public sealed interface MetaCommand
                 AlertCommand,
                 SealCommand,
                 MoveCommand,
+                ReplayOnly,
                 CreateOnce {
     /**
      * What this makes of a state. Pure; a refusal leaves the state as it is.

@@ -25,10 +25,11 @@ final class ProjectChanges {
     static MetaTransition set(
             MetaState state,
             ClusterImage image,
-            VolumeCommand.SetProject command,
+            String name,
+            Project.QuotaChange change,
             Project.Quota defaults,
             Optional<Long> id) {
-        for (String pool : command.change().maxBytesInPools().orElse(Map.of()).keySet()) {
+        for (String pool : change.maxBytesInPools().orElse(Map.of()).keySet()) {
             if (Layout.of(image).pool(pool).isEmpty()) {
                 return MetaTransition.refuse(
                         state,
@@ -39,13 +40,9 @@ final class ProjectChanges {
         }
         try {
             Project before =
-                    image.hasProject(command.name())
-                            ? image.project(command.name())
-                            : new Project(command.name(), defaults, id);
-            Project after =
-                    new Project(
-                            command.name(), command.change().applyTo(before.quota()), before.id());
-            return after.equals(image.projects().get(command.name()))
+                    image.hasProject(name) ? image.project(name) : new Project(name, defaults, id);
+            Project after = new Project(name, change.applyTo(before.quota()), before.id());
+            return after.equals(image.projects().get(name))
                     ? MetaTransition.unchanged(state)
                     : MetaTransition.to(state, ImageEdit.put(image, after));
         } catch (IllegalArgumentException e) {

@@ -71,12 +71,6 @@ final class VolumeChanges {
                 state, ImageEdit.put(image, volume), counters.afterVolume(), volume.id().value());
     }
 
-    static MetaTransition setStrictReads(
-            MetaState state, ClusterImage image, VolumeCommand.SetStrictReads command) {
-        return change(
-                state, image, command.volume(), v -> v.withStrictReads(command.strictReads()));
-    }
-
     static MetaTransition setSchedule(
             MetaState state, ClusterImage image, VolumeCommand.SetSchedule command) {
         return change(

@@ -62,14 +62,6 @@ public sealed interface VolumeCommand extends MetaCommand {
         }
     }
 
-    /** What leaders below level 5 logged in place of {@link SetOptions}. */
-    record SetStrictReads(VolumeId volume, boolean strictReads) implements VolumeCommand {
-        @Override
-        public MetaTransition apply(MetaState state, ClusterImage image) {
-            return VolumeChanges.setStrictReads(state, image, this);
-        }
-    }
-
     /** Changes some of the limits of a volume. */
     record SetIoLimits(VolumeId volume, IoLimitsChange change) implements VolumeCommand {
         @Override
@@ -95,16 +87,8 @@ public sealed interface VolumeCommand extends MetaCommand {
         }
     }
 
-    /** Changes what a project may have; makes it, if there is none. */
-    record SetProject(String name, Project.QuotaChange change) implements VolumeCommand {
-        @Override
-        public MetaTransition apply(MetaState state, ClusterImage image) {
-            return ProjectChanges.set(state, image, this, Project.Quota.NONE, Optional.empty());
-        }
-    }
-
     /**
-     * The same with defaults, and with an id for a new project.
+     * Changes what a project may have; makes it, with an id, if there is none.
      *
      * @param defaults what the change starts from if the project is new
      */
@@ -113,11 +97,7 @@ public sealed interface VolumeCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.set(
-                    state,
-                    image,
-                    new SetProject(name, change),
-                    defaults,
-                    Optional.of(image.version()));
+                    state, image, name, change, defaults, Optional.of(image.version()));
         }
     }
 

@@ -28,7 +28,7 @@ class AuditLogTest {
     private long nowMs;
 
     private static MetaCommand project(String name) {
-        return new VolumeCommand.SetProject(
+        return new ReplayOnly.SetProject(
                 name,
                 new Project.QuotaChange(Optional.empty(), Optional.empty(), Optional.empty()));
     }
@@ -80,8 +80,8 @@ class AuditLogTest {
     @Test
     void anOrderThatChangesNothingHasNoRecord() {
         create("vm", "red");
-        assertThat(order(ROOT, new VolumeCommand.SetStrictReads(FIRST, true))).hasSize(1);
-        assertThat(order(ROOT, new VolumeCommand.SetStrictReads(FIRST, true))).isEmpty();
+        assertThat(order(ROOT, new ReplayOnly.SetStrictReads(FIRST, true))).hasSize(1);
+        assertThat(order(ROOT, new ReplayOnly.SetStrictReads(FIRST, true))).isEmpty();
     }
 
     @Test
@@ -93,7 +93,7 @@ class AuditLogTest {
         List<AuditEvent> earlier = state.audit().after(0).map(AuditRecord::event).toList();
 
         for (int i = 0; i < 3 * KEPT; i++) {
-            order(tenant("ben", "red"), new VolumeCommand.SetStrictReads(FIRST, i % 2 == 0));
+            order(tenant("ben", "red"), new ReplayOnly.SetStrictReads(FIRST, i % 2 == 0));
             refuse(tenant("ben", "red"), ++nowMs);
         }
 

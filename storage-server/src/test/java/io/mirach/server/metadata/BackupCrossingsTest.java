@@ -37,7 +37,7 @@ class BackupCrossingsTest {
 
     private void moveTo(String project) {
         site.log(
-                        new VolumeCommand.SetProject(
+                        new ReplayOnly.SetProject(
                                 project,
                                 new Project.QuotaChange(
                                         Optional.empty(), Optional.empty(), Optional.empty())))

@@ -94,7 +94,7 @@ class BackupPoliciesTest {
 
     private void addProject(String name) throws IOException {
         site.log(
-                        new VolumeCommand.SetProject(
+                        new ReplayOnly.SetProject(
                                 name, Json.mapper().readValue("{}", Project.QuotaChange.class)))
                 .orThrow();
     }

@@ -19,10 +19,12 @@ import io.mirach.server.placement.VolumeStep;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Consumer;
 
 /** A cluster map that people and the meta leader change. Placement groups obey at once. */
 public final class BusyMap {
     private MetaState state;
+    private Consumer<MetaCommand> listener = command -> {};
 
     public BusyMap(MetaState state) {
         this.state = state;
@@ -36,7 +38,13 @@ public final class BusyMap {
         return state.image().orElseThrow();
     }
 
+    /** The listener gets each command from now on, refused or not. */
+    void tell(Consumer<MetaCommand> listener) {
+        this.listener = listener;
+    }
+
     public MetaReply log(MetaCommand command) {
+        listener.accept(command);
         MetaTransition made = MetaTransition.apply(state, command);
         state = made.next();
         return made.reply();
@@ -85,7 +93,7 @@ public final class BusyMap {
                                                         new SnapshotSchedule.Rule(20_000, 50_000),
                                                         new SnapshotSchedule.Rule(
                                                                 70_000, 150_000))))),
-                        new VolumeCommand.SetProject(
+                        new ReplayOnly.SetProject(
                                 VolumeLabels.DEFAULT_PROJECT,
                                 new Project.QuotaChange(
                                         Optional.empty(),

@@ -36,7 +36,7 @@ class CloneChangesTest {
                     form(),
                     create("golden"),
                     new VolumeCommand.VolumeOpened(PARENT),
-                    new VolumeCommand.SetStrictReads(PARENT, true),
+                    new ReplayOnly.SetStrictReads(PARENT, true),
                     new SnapshotCommand.CreateSnapshot(PARENT, "v1", 0, false),
                     new SnapshotCommand.LayerSealed(PARENT, 1));
 
@@ -296,7 +296,7 @@ class CloneChangesTest {
 
     @Test
     void ofSeveralChangesNoneTakesEffectIfOneIsRefused() {
-        MetaCommand relax = new VolumeCommand.SetStrictReads(PARENT, false);
+        MetaCommand relax = new ReplayOnly.SetStrictReads(PARENT, false);
 
         assertThat(apply(new AllOf(List.of(relax, create("golden")))).code())
                 .isEqualTo(ErrorCode.VOLUME_EXISTS);

@@ -27,7 +27,7 @@ class GuardedTest {
     private void start(int level) {
         site.state = site.state.with(new ClusterLevel(level, level));
         site.log(
-                        new VolumeCommand.SetProject(
+                        new ReplayOnly.SetProject(
                                 "default",
                                 new Project.QuotaChange(
                                         Optional.empty(),

@@ -78,7 +78,7 @@ class HandoverChangesTest {
     @Test
     void aVolumeThatIsPromotedWithoutAKeyIsBackedUpOnceItHasOne() {
         paris.log(
-                        new VolumeCommand.SetProject(
+                        new ReplayOnly.SetProject(
                                 "far",
                                 new Project.QuotaChange(
                                         Optional.empty(), Optional.empty(), Optional.empty())))

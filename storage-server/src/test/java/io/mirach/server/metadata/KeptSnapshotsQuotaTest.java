@@ -19,7 +19,7 @@ class KeptSnapshotsQuotaTest {
     @Test
     void snapshotsThatOutliveTheirVolumeStillCount() {
         cluster.log(
-                        new VolumeCommand.SetProject(
+                        new ReplayOnly.SetProject(
                                 "red",
                                 new Project.QuotaChange(
                                         Optional.empty(), Optional.of(1L), Optional.of(1L))))

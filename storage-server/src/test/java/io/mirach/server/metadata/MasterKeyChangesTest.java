@@ -179,8 +179,8 @@ class MasterKeyChangesTest {
         refuse(cloneInto(plain, "bank"), ErrorCode.CONFLICT);
         refuse(cloneInto(secret, "shop"), ErrorCode.CONFLICT);
 
-        accept(new VolumeCommand.SetStrictReads(secret, true));
-        accept(new VolumeCommand.SetStrictReads(secret, false));
+        accept(new ReplayOnly.SetStrictReads(secret, true));
+        accept(new ReplayOnly.SetStrictReads(secret, false));
         VolumeId clone = new VolumeId(accept(cloneInto(secret, "bank")));
         Volume copy = map().volumes().get(clone);
         assertThat(VolumeKey.of(copy)).isEqualTo(dataKey());

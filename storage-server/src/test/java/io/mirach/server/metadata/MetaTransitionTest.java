@@ -190,13 +190,13 @@ class MetaTransitionTest {
     void strictReadsCanBeTurnedOnAndOff() {
         MetaState created = after(form(), create("a"));
         assertThat(image(created).volumes().get(VOLUME).strictReads()).isFalse();
-        MetaCommand on = new VolumeCommand.SetStrictReads(VOLUME, true);
+        MetaCommand on = new ReplayOnly.SetStrictReads(VOLUME, true);
         MetaState strict = next(created, on);
         assertThat(image(strict).volumes().get(VOLUME).strictReads()).isTrue();
         assertThat(image(next(strict, on)).version()).isEqualTo(image(strict).version());
         MetaState opened = next(strict, new VolumeCommand.VolumeOpened(VOLUME));
         assertThat(image(opened).volumes().get(VOLUME).strictReads()).isTrue();
-        MetaState off = next(opened, new VolumeCommand.SetStrictReads(VOLUME, false));
+        MetaState off = next(opened, new ReplayOnly.SetStrictReads(VOLUME, false));
         assertThat(image(off).volumes().get(VOLUME).strictReads()).isFalse();
         VolumeOptions.Change relax =
                 VolumeOptions.Change.NONE.with(VolumeOption.STRICT_READS, false);

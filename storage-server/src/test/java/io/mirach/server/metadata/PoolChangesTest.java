@@ -48,7 +48,7 @@ class PoolChangesTest {
 
     private static MetaCommand limit(String project, String pool, long maxBytes) {
         Optional<Long> stays = Optional.empty();
-        return new VolumeCommand.SetProject(
+        return new ReplayOnly.SetProject(
                 project,
                 new Project.QuotaChange(
                         stays, stays, stays, stays, stays, Optional.of(Map.of(pool, maxBytes))));

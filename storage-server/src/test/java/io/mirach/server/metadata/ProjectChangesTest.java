@@ -26,7 +26,7 @@ class ProjectChangesTest {
             MetaFixtures.after(form(), quota(Optional.of(4 * GIB), Optional.of(2L)));
 
     private static MetaCommand quota(Optional<Long> maxBytes, Optional<Long> maxVolumes) {
-        return new VolumeCommand.SetProject(
+        return new ReplayOnly.SetProject(
                 "web", new Project.QuotaChange(maxBytes, maxVolumes, Optional.of(1L)));
     }
 

@@ -162,7 +162,7 @@ class SecurityTest {
             MetaState before = state;
             assertThat(
                             apply(
-                                    new AuditCommand.Ordered(
+                                    new ReplayOnly.Ordered(
                                             MetaFixtures.ordered(ROOT, "order", command, 1).event(),
                                             3,
                                             command)))

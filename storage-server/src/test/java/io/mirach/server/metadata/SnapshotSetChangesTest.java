@@ -133,7 +133,7 @@ class SnapshotSetChangesTest {
         assertThat(take("other", DATA, DATA).code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
         assertThat(take("other").code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
         apply(
-                        new VolumeCommand.SetProject(
+                        new ReplayOnly.SetProject(
                                 VolumeLabels.DEFAULT_PROJECT,
                                 new Project.QuotaChange(
                                         Optional.empty(), Optional.empty(), Optional.of(2L))))

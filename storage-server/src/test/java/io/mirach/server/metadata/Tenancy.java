@@ -95,7 +95,7 @@ final class Tenancy {
     }
 
     static MetaCommand project(String name) {
-        return new VolumeCommand.SetProject(
+        return new ReplayOnly.SetProject(
                 name,
                 new Project.QuotaChange(Optional.empty(), Optional.empty(), Optional.empty()));
     }

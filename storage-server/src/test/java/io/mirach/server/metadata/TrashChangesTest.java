@@ -41,7 +41,7 @@ class TrashChangesTest {
         assertThat(apply(attach(1, "gw", "proof")).code()).isEqualTo(ErrorCode.NO_SUCH_VOLUME);
         assertThat(apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false)).code())
                 .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
-        assertThat(apply(new VolumeCommand.SetStrictReads(ID, true)).code())
+        assertThat(apply(new ReplayOnly.SetStrictReads(ID, true)).code())
                 .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
         apply(create("vm1")).orThrow();
     }

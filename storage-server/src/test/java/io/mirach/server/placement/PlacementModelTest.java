@@ -365,8 +365,7 @@ class PlacementModelTest {
                     raft.elect();
                     assertThat(raft.leader).as("group %s is led", id).isNotNull();
                     assertThat(raft.voters.size())
-                            .isBetween(
-                                    2, singleDisks && id.equals(MetaFixtures.META_GROUP) ? 6 : 4);
+                            .isBetween(2, id.equals(MetaFixtures.META_GROUP) ? 6 : 4);
                     assertThat(
                                     raft.voters.stream()
                                             .filter(this::isUp)

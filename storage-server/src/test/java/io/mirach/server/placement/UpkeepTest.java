@@ -14,6 +14,7 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.ReplayOnly;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ class UpkeepTest {
         assertThat(WholePlan.due(beingTaken, NOW)).isEmpty();
         ClusterImage full =
                 image(
-                        new VolumeCommand.SetProject(
+                        new ReplayOnly.SetProject(
                                 VolumeLabels.DEFAULT_PROJECT,
                                 new Project.QuotaChange(
                                         Optional.empty(), Optional.empty(), Optional.of(0L))));

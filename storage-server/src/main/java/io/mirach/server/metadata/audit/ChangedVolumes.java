@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What the audit log says of a request at level 3. Later levels use {@link AuditEvents}. Pure. */
+/**
+ * What the audit log says of a replayed request of level 3. Later levels use {@link AuditEvents}.
+ * Pure.
+ */
 public final class ChangedVolumes {
     private final AuditEvent event;
     private final ClusterImage before;

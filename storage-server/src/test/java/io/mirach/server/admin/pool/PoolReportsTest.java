@@ -14,6 +14,7 @@ import io.mirach.model.VolumeOptions;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.LayoutCommand;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.ReplayOnly;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.ClusterSight.Room;
 import io.mirach.server.placement.PlacementDriver;
@@ -123,7 +124,7 @@ class PoolReportsTest {
     void theTightestQuotaBoundsATenant() {
         form(3, Optional.empty());
         cluster.log(
-                new VolumeCommand.SetProject(
+                new ReplayOnly.SetProject(
                         "shop",
                         new Project.QuotaChange(
                                 Optional.of(30 * GIB),

@@ -27,6 +27,7 @@ import io.mirach.server.TestRecords;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.ReplayOnly;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.simulation.world.World;
 import java.nio.file.Path;
@@ -439,7 +440,7 @@ public final class FailoverStories {
     private void aPromotionWithoutAKeyIsReportedAtBothSitesEvenAfterARecovery() {
         stage.hostsOf(east).forEach(WorkerHost::stop);
         west.log(
-                new VolumeCommand.SetProject(
+                new ReplayOnly.SetProject(
                         "far",
                         new Project.QuotaChange(
                                 Optional.empty(), Optional.empty(), Optional.empty())));

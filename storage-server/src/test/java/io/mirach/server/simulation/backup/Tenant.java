@@ -8,6 +8,7 @@ import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.metadata.CloneSettings;
 import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.ReplayOnly;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.simulation.world.World;
@@ -39,7 +40,7 @@ final class Tenant {
 
     void setQuotas(Site site) {
         site.log(
-                new VolumeCommand.SetProject(
+                new ReplayOnly.SetProject(
                         PROJECT,
                         new Project.QuotaChange(
                                 Optional.empty(),
