@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The last recovery of the meta group; from level 4 on.
+ * The last recovery of the meta group.
  *
  * @param survivor the node whose replica it went on from
  * @param stockTaken whether the map has all that the placement groups hold. Until then they get no

@@ -27,7 +27,7 @@ import org.pcollections.TreePMap;
  *
  * @param image empty until the cluster is formed
  * @param counters the ids to draw next
- * @param level beside the map, never in it: older releases read maps
+ * @param level beside the map, never in it
  * @param receipts by idempotency key; beside the map, too. Not copied: nobody changes it
  * @param security empty while the cluster is open to everybody
  * @param recovery empty unless the meta group was recovered

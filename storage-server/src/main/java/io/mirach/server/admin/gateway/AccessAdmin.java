@@ -205,7 +205,7 @@ public final class AccessAdmin {
                                         && held.mode() == export.mode());
     }
 
-    /** Gateways of older releases confirm nothing, and are taken to follow. */
+    /** A program that tells no run, as a library client may, is taken to follow. */
     private boolean isConfirmed(Attachment held, long order) {
         return observations.gatewayRuns().serving(held, order).isPresent()
                 || observations

@@ -18,8 +18,8 @@ import java.util.Optional;
 
 /**
  * How a placement group that lost every replica begins anew: as a recovery whose survivor has
- * applied nothing. It is logged as any other, so that members of older releases can read it; where
- * no member's data dir is left, one is moved beforehand to a data dir that is.
+ * applied nothing. It is logged as any other; where no member's data dir is left, one is moved
+ * beforehand to a data dir that is.
  */
 final class FreshStart {
     /**

@@ -48,7 +48,7 @@ record RemainingReplica(
     private boolean supports(RemainingReplica candidate) {
         Optional<LogPosition> own = report.flatMap(ReplicaReport::lastEntry);
         Optional<LogPosition> other = candidate.report.flatMap(ReplicaReport::lastEntry);
-        // Logs that still grow were reported at different moments. Older releases report none.
+        // Logs that still grow were reported at different moments.
         if (candidate.status().role() == ReplicaStatus.Role.LEADER
                 || own.isEmpty()
                 || other.isEmpty()) {

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What the audit log says of an order, from level 4 on. Pure. */
+/** What the audit log says of an order. Pure. */
 public final class AuditEvents {
     private static final Pattern BEHIND_SUBJECT = Pattern.compile("^(\\S+ /v1/[^/?]+)[/?].*");
 
