@@ -58,11 +58,11 @@ final class BackingUp {
         }
         ObjectStore store = shop.checked(job.store());
         UnknownBackups unknown = new UnknownBackups(store, running::log);
-        job.sources().forEach(source -> unknown.requireNone(source, job.complete()));
+        job.sources().forEach(unknown::requireNone);
         List<PackedManifest> all = new ArrayList<>();
         for (BackupJob.Source source : job.sources()) {
             StoredChain chain = chain(store, source);
-            source.description().ifPresent(its -> Describing.ensure(shop, job.store(), chain, its));
+            Describing.ensure(shop, job.store(), chain, source.description());
             Optional<Manifest> previous = source.base().map(base -> previous(chain, base));
             if (!previous.map(Download::digestOf).equals(source.base().map(HeldBackup::digest))) {
                 throw unknown.differs(previous.orElseThrow().backup().id());
@@ -93,10 +93,7 @@ final class BackingUp {
                 throw unknown.differs(each.backup().id());
             }
         }
-        // A worker below level 5 would expire a manifest and leave its receipt.
-        if (job.sources().get(0).description().isPresent()) {
-            all.forEach(each -> each.chain().putReceipt(each.backup()));
-        }
+        all.forEach(each -> each.chain().putReceipt(each.backup()));
         running.log(
                 new JobStep.Published(
                         job.schedule(),
@@ -137,12 +134,7 @@ final class BackingUp {
                                 });
         StoredChain chain = new StoredChain(store, id, keys.unwrap(id, key));
         // A backup has its key from the log, but a restore needs the store's copy.
-        keys.put(
-                id,
-                key,
-                source.description()
-                        .map(BackupJob.Description::lockedUntilMs)
-                        .orElse(source.backup().lockedUntilMs()));
+        keys.put(id, key, source.description().lockedUntilMs());
         if (source.base().isEmpty()) {
             // Only before the chain's keys are locked, which a worker does once a week.
             if (source.backup().id().number() == 1) {
@@ -153,9 +145,9 @@ final class BackingUp {
         return chain;
     }
 
-    /** From level 5 on, only a key that came with a promotion has none. */
+    /** Only a key that came with a promotion has none. */
     private Optional<WrappedKey> sample(ObjectStore store, BackupJob.Source source) {
-        return source.sample().isPresent() || source.description().isEmpty()
+        return source.sample().isPresent()
                 ? source.sample()
                 : ChainKeys.anyChecked(store, shop.keys(), source.backup().terms().key());
     }

@@ -21,71 +21,59 @@ import java.util.function.Consumer;
  * @param log returns once the step is logged
  */
 record UnknownBackups(ObjectStore store, Consumer<JobStep> log) {
-    /**
-     * @param complete whether an earlier attempt may have published this backup
-     */
-    void requireNone(BackupJob.Source source, boolean complete) {
-        BackupId own = source.backup().id();
-        requireNone(
-                own.chain(),
-                source.base().map(HeldBackup::number).orElse(0L),
-                complete ? own.number() : own.number() - 1);
+
+    void requireNone(BackupJob.Source source) {
+        requireNone(source.backup().id().chain(), source.base().map(HeldBackup::number).orElse(0L));
     }
 
     void requireNone(BackupJob.Upkeep job) {
         switch (job.chore()) {
-            // A chain from before a recovery of the metadata group may have any numbers.
-            case REMOVE -> requireNone(job.chain(), 0, Long.MAX_VALUE);
-            // One backup may be running.
-            case SWEEP, VERIFY, VERIFY_SHARE ->
-                    requireNone(job.chain(), newest(job.backups()), job.settled() + 1);
+            case REMOVE -> requireNone(job.chain(), 0);
+
+            case SWEEP, VERIFY, VERIFY_SHARE -> requireNone(job.chain(), newest(job.backups()));
             default -> {}
         }
     }
 
     /**
      * @param expected higher numbers are reported
-     * @param possible higher numbers stop the job in a cluster that is too old for the report
      */
-    private void requireNone(UUID chain, long expected, long possible) {
+    private void requireNone(UUID chain, long expected) {
         long newest = newest(StoredChain.numbers(store, chain));
         if (newest <= expected) {
             return;
         }
         BackupId found = new BackupId(chain, newest);
-        ErrorCode answer = report(found, false);
-        if (answer == ErrorCode.OK || (answer != ErrorCode.FENCED && newest > possible)) {
-            throw failure(found, answer);
+        if (report(found, false)) {
+            throw failure(found);
         }
     }
 
     /** The store has other content under one of the cluster's own numbers. */
     MirachException differs(BackupId backup) {
-        return failure(backup, report(backup, true));
+        report(backup, true);
+        return failure(backup);
     }
 
-    private ErrorCode report(BackupId backup, boolean differs) {
+    /** False if the cluster knows the backup by now. */
+    private boolean report(BackupId backup, boolean differs) {
         try {
             log.accept(new JobStep.Unexpected(backup, differs, Scheduler.randomId()));
-            return ErrorCode.OK;
+            return true;
         } catch (MirachException e) {
-            return switch (e.code()) {
-                // A leader of an older release cannot parse the step.
-                case FENCED, UNSUPPORTED_VERSION, INVALID_ARGUMENT -> e.code();
-                default -> throw e;
-            };
+            if (e.code() != ErrorCode.FENCED) {
+                throw e;
+            }
+            return false;
         }
     }
 
-    private static MirachException failure(BackupId backup, ErrorCode answer) {
+    private static MirachException failure(BackupId backup) {
         return new MirachException(
                         ErrorCode.CONFLICT,
                         "the store has a backup %s of chain %s that this cluster does not remember: it was reverted or cloned"
                                 .formatted(backup.number(), backup.chain()))
-                .withRemedy(
-                        answer == ErrorCode.OK
-                                ? "that chain is preserved, and backups continue in a new one"
-                                : "run 'mirach cluster upgrade', which preserves that chain and starts a new one");
+                .withRemedy("that chain is preserved, and backups continue in a new one");
     }
 
     private static long newest(List<Long> numbers) {

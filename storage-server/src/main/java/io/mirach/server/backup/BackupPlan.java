@@ -3,7 +3,6 @@ package io.mirach.server.backup;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobId;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Doubt;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
@@ -33,8 +32,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /** What workers have to do in one state of the meta group. Pure. */
-public record BackupPlan(
-        Backups backups, ClusterImage image, AgreedTime time, RecoveryHold hold, int level) {
+public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time, RecoveryHold hold) {
     private static final long MIN_POLL_MS = 2_000;
     private static final long MAX_POLL_MS = 60_000;
     private static final long SEALING_MS = 5_000;
@@ -209,11 +207,9 @@ public record BackupPlan(
     }
 
     private List<BackupJob.Watch> watches(Schedule schedule) {
-        return level < ClusterLevel.HANDOVERS
-                ? List.of()
-                : backups.chainsOf(schedule).stream()
-                        .map(chain -> SplitBrains.watch(backups, chain))
-                        .toList();
+        return backups.chainsOf(schedule).stream()
+                .map(chain -> SplitBrains.watch(backups, chain))
+                .toList();
     }
 
     /**
@@ -230,7 +226,7 @@ public record BackupPlan(
                                                 !SplitBrains.watch(backups, chain)
                                                         .earlier()
                                                         .isEmpty());
-        if (!needed || level < ClusterLevel.HANDOVERS) {
+        if (!needed) {
             return Optional.empty();
         }
         return Optional.of(
@@ -254,13 +250,11 @@ public record BackupPlan(
     }
 
     public boolean lacksRecord(Chain chain) {
-        return descriptions().filter(all -> all.isDue(chain)).isPresent();
+        return descriptions().isDue(chain);
     }
 
-    private Optional<Descriptions> descriptions() {
-        return level < ClusterLevel.CHAIN_RECORDS
-                ? Optional.empty()
-                : Optional.of(new Descriptions(backups, image, time.toSchedule()));
+    private Descriptions descriptions() {
+        return new Descriptions(backups, image, time.toSchedule());
     }
 
     private BackupJob describe(Chain chain) {
@@ -268,7 +262,7 @@ public record BackupPlan(
                 backups.store(chain.store()),
                 chain.id(),
                 chain.key().orElseThrow(),
-                descriptions().orElseThrow().next(chain));
+                descriptions().next(chain));
     }
 
     /** Whether a job that a worker runs can still lead to something. */
@@ -411,7 +405,7 @@ public record BackupPlan(
                 upload.backup(),
                 upload.volume(),
                 upload.snapshot(),
-                descriptions().map(all -> all.last(chain)),
+                descriptions().last(chain),
                 chain.key(),
                 backups.key(chain.terms().key()).rotation(),
                 chain.base(),
@@ -476,9 +470,7 @@ public record BackupPlan(
             due.put(BackupJob.Chore.WRAP_AGAIN, (long) key.rotation());
         }
         boolean frozen = chain.phase() == Chain.Phase.FROZEN;
-        if (frozen && level < ClusterLevel.FROZEN_VERIFICATION) {
-            return due;
-        }
+
         if (!frozen && !chain.expired().isEmpty()) {
             due.put(BackupJob.Chore.UNPUBLISH, 0L);
         }

@@ -8,7 +8,6 @@ import io.mirach.admin.backup.work.Problems;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Problem;
@@ -79,8 +78,7 @@ public final class Dispatch {
                 image,
                 clock.time(),
                 RecoveryHold.of(image, state.recovery(), state.moves())
-                        .with(lostWrites.apply(image)),
-                state.level().inForce());
+                        .with(lostWrites.apply(image)));
     }
 
     /** Notes what a worker runs; returns the jobs that it should give up. */
@@ -146,10 +144,7 @@ public final class Dispatch {
         RetentionClock retention = new RetentionClock(meta.state(), plan.time());
         List<VolumeId> outdated =
                 takesTurn(policiesAtMs, POLICIES_EVERY_MS, nowMs)
-                        ? new Coverage(plan.backups())
-                                .outdated(plan.image()).stream()
-                                        .filter(retention::mayCatchUp)
-                                        .toList()
+                        ? new Coverage(plan.backups()).outdated(plan.image())
                         : List.of();
         if (outdated.isEmpty()) {
             return CompletableFuture.completedFuture(outdated);
@@ -186,9 +181,7 @@ public final class Dispatch {
 
     private List<BackupPlan.Due> due(BackupPlan plan) {
         List<BackupPlan.Due> due = new ArrayList<>(shortlist.due(plan, workers()));
-        if (meta.state().level().inForce() >= ClusterLevel.KEY_VERSIONS) {
-            due.addAll(new KeySurveys(plan.backups(), workers()).due());
-        }
+        due.addAll(new KeySurveys(plan.backups(), workers()).due());
         return due;
     }
 
@@ -312,9 +305,8 @@ public final class Dispatch {
         meta.propose(new BackupCommand(order)).thenRun(() -> workers().tell());
     }
 
-    private JobStep logged(JobStep step) {
+    private static JobStep logged(JobStep step) {
         return step instanceof JobStep.Complete done
-                        && meta.state().level().inForce() >= ClusterLevel.REVERSIONS
                 ? new JobStep.Decided(done.schedule(), done.attempt())
                 : step;
     }

@@ -4,7 +4,6 @@ import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.work.KeySurvey;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.Problem;
-import io.mirach.protocol.ErrorCode;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.WrappingKey;
@@ -18,24 +17,16 @@ import java.util.stream.Collectors;
 
 /** The views of wrapping keys, from the log and the surveys of the stores. Never blocks. */
 public final class KeyReports {
-    private static final Problem UNSURVEYED =
-            new Problem(
-                    ErrorCode.UNSUPPORTED_VERSION.name(),
-                    "below feature level 5, the stores are not checked",
-                    "finish the upgrade, or run 'mirach key usage' with each store's address");
 
     private final Backups backups;
     private final KeySurveys surveys;
-    private final boolean surveyed;
+
     private final Map<String, KeySurvey> byStore = new HashMap<>();
 
-    /**
-     * @param surveyed whether the cluster's level allows surveys
-     */
-    public KeyReports(Backups backups, KeySurveys surveys, boolean surveyed, long maxAgeMs) {
+    public KeyReports(Backups backups, KeySurveys surveys, long maxAgeMs) {
         this.backups = backups;
         this.surveys = surveys;
-        this.surveyed = surveyed;
+
         for (BackupStore store : backups.stores().values()) {
             surveys.last(store, maxAgeMs).ifPresent(last -> byStore.put(store.name(), last));
         }
@@ -101,7 +92,7 @@ public final class KeyReports {
         List<Chain> own =
                 chains.stream().filter(chain -> chain.store().equals(store.name())).toList();
         Optional<KeySurvey.Finding> found = finding(key, store);
-        if (surveyed && found.isEmpty()) {
+        if (found.isEmpty()) {
             // An unread store may hold another cluster's chains, unless the key's only volume is
             // backed up here.
             return Math.max(own.size(), key.volume().isPresent() && !chains.isEmpty() ? 0 : 1);
@@ -116,9 +107,7 @@ public final class KeyReports {
     }
 
     private Optional<Problem> problem(WrappingKey key, BackupStore store) {
-        if (!surveyed) {
-            return Optional.of(UNSURVEYED);
-        }
+
         return finding(key, store)
                 .map(KeySurvey.Finding::problem)
                 .orElseGet(() -> Optional.of(surveys.problem(store)))

@@ -49,7 +49,7 @@ class KeySurveysTest {
     }
 
     private KeyView view() {
-        return new KeyReports(backups, new KeySurveys(backups, workers), true, 1000)
+        return new KeyReports(backups, new KeySurveys(backups, workers), 1000)
                 .all(key -> Optional.empty())
                 .get(0);
     }

@@ -4,7 +4,6 @@ import static io.mirach.server.TestRecords.backupStoreOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.work.JobStep;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupPolicy;
@@ -85,11 +84,7 @@ class ManyBackupsTest {
             var time = new AgreedTime(AgreedTime.State.AGREED, nowMs, nowMs, nowMs, 0);
             var plan =
                     new BackupPlan(
-                            state.backups(),
-                            state.image().orElseThrow(),
-                            time,
-                            RecoveryHold.NONE,
-                            ClusterLevel.NEWEST);
+                            state.backups(), state.image().orElseThrow(), time, RecoveryHold.NONE);
             // New leaders remember nothing.
             workers.in(poll / 400).heard("worker", List.of());
             List<BackupPlan.Due> due =

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.admin.backup.BackupPolicyView;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
@@ -102,12 +101,7 @@ class BackupPoliciesTest {
     private BackupPolicyView view() {
         var time = new AgreedTime(AgreedTime.State.AGREED, site.nowMs, site.nowMs, site.nowMs, 0);
         return new BackupReports(
-                        new BackupPlan(
-                                site.backups(),
-                                site.image(),
-                                time,
-                                RecoveryHold.NONE,
-                                ClusterLevel.NEWEST),
+                        new BackupPlan(site.backups(), site.image(), time, RecoveryHold.NONE),
                         new Workers(() -> 0),
                         Optional.empty())
                 .policies()

@@ -284,12 +284,4 @@ class DeletedVolumesTest {
                                 .expiryOfDeleted())
                 .isEmpty();
     }
-
-    @Test
-    void onlyAPolicyWithTheSettingNeedsLevel6() {
-        assertThat(new BackupCommand(order("gold", Optional.of(DAY), BRIEF)).level()).isEqualTo(6);
-        BackupCommand plain = new BackupCommand(order("gold", Optional.empty(), BRIEF));
-        assertThat(plain.level()).isEqualTo(5);
-        assertThat(plain.described()).doesNotContain("keepDeleted");
-    }
 }

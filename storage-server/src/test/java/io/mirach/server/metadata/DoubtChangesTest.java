@@ -124,12 +124,7 @@ class DoubtChangesTest {
     }
 
     private boolean isPaused(long schedule) {
-        return new BackupPlan(
-                        site.backups(),
-                        site.image(),
-                        null,
-                        RecoveryHold.of(site.state),
-                        ClusterLevel.NEWEST)
+        return new BackupPlan(site.backups(), site.image(), null, RecoveryHold.of(site.state))
                 .pause(site.backups().schedules().get(schedule))
                 .isPresent();
     }

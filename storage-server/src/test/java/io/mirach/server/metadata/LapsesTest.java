@@ -96,7 +96,7 @@ class LapsesTest {
 
     private List<String> warnings() {
         var hold = RecoveryHold.of(site.image(), site.state.recovery(), site.state.moves());
-        var plan = new BackupPlan(site.backups(), site.image(), clock().time(), hold, 7);
+        var plan = new BackupPlan(site.backups(), site.image(), clock().time(), hold);
         return new BackupReports(plan, new Workers(() -> 0), Optional.empty())
                 .unscheduled().stream().map(Problem::message).toList();
     }

@@ -54,19 +54,16 @@ class PromisedRetentionTest {
     private final BackupSite site = new BackupSite(1);
     private final VolumeId db = site.create("db");
     private long aheadMs;
+    private boolean replays;
 
     @BeforeEach
     void takeABackupForAMonth() {
-        level(ClusterLevel.KEPT_RETENTION);
+        site.state = site.state.with(new ClusterLevel(6, 6));
         site.nowMs += 100 * DAY;
         policy("gold", MONTH, DEFAULT);
         policy("tin", BRIEF, DEFAULT);
         tag("gold");
         site.backUp(schedule().id());
-    }
-
-    private void level(int level) {
-        site.state = site.state.with(new ClusterLevel(level, level));
     }
 
     private AgreedTime time() {
@@ -114,7 +111,7 @@ class PromisedRetentionTest {
     }
 
     private void change(BackupChange.OfPolicies change) {
-        site.change(clock().toLog(change));
+        site.change(replays ? change : clock().toLog(change));
     }
 
     /** Orders a backup; returns its schedule. */
@@ -148,7 +145,7 @@ class PromisedRetentionTest {
 
     @Test
     void theReleasedCommandsKeepTheirEffect() {
-        level(ClusterLevel.POLICIES);
+        replays = true;
         tag("tin");
         policy("tin", LONGER, DEFAULT);
         policy("tin", BRIEF, DEFAULT);
@@ -242,19 +239,6 @@ class PromisedRetentionTest {
         policy("gold", BRIEF, DEFAULT);
         aheadMs = 0;
         requireStaysFor(DAY);
-    }
-
-    @ParameterizedTest
-    @ValueSource(longs = {-45, 45})
-    void atLevel5AChangeThatWrongClocksWouldSpoilWaits(long days) {
-        level(ClusterLevel.POLICIES);
-        tag("tin");
-        aheadMs = days * DAY;
-        assertThat(clock().mayCatchUp(db)).isFalse();
-        assertThat(clock().mayCatchUp(site.create("new"))).isTrue();
-        policy("unrelated", MONTH, DEFAULT);
-        assertThatThrownBy(() -> policy("tin", BRIEF, Optional.of(40 * DAY)))
-                .hasMessageContaining("clocks");
     }
 
     @Test

@@ -150,7 +150,7 @@ class RetentionGraceTest {
                 .containsExactly(4);
 
         var command = new VolumeCommand.SetSchedule(db, change.next());
-        assertThat(command.level()).isEqualTo(5);
+
         site.log(command).orThrow();
         SnapshotSchedule stored = site.volume(db).lifecycle().schedule().orElseThrow();
         assertThat(Upkeep.expired(stored, site.image(), site.volume(db), site.nowMs + DAY - 1))

@@ -17,7 +17,6 @@ import io.mirach.server.backup.Dispatch;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
-import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
 import java.time.Instant;
@@ -32,20 +31,22 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Requests about a standby of level 5, at a leader that has heard no heartbeat. */
+/**
+ * Requests about an untracked standby, as level 5 left it, at a leader that has heard no heartbeat.
+ */
 class StandbyOpeningTest {
     private static final PromoteRequest NOW = new PromoteRequest(true, false);
 
     private final BackupSite paris = new BackupSite(1);
     private final BackupSite lyon = new BackupSite(2);
-    private Runnable whileWaiting = lyon::settle;
+
     // The placement groups act only when a request waits for the map, which sets a timeout.
     private final ScheduledExecutorService mapThread =
             new ScheduledThreadPoolExecutor(1) {
                 @Override
                 public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
                     if (delay > 0) {
-                        whileWaiting.run();
+                        lyon.settle();
                         publish();
                     }
                     return super.schedule(task, delay, unit);
@@ -59,7 +60,7 @@ class StandbyOpeningTest {
 
     @BeforeEach
     void follow() {
-        enterLevel(5);
+        lyon.state = lyon.state.with(new ClusterLevel(6, 6));
         List<Backup> first = paris.backUp(paris.schedule(BackupSite.RULES, paris.create("db")));
         standby = lyon.follow(true, first, Optional.empty()).id();
         copy = lyon.backups().follower(standby).volumes().get(0);
@@ -69,10 +70,6 @@ class StandbyOpeningTest {
     @AfterEach
     void end() {
         mapThread.shutdownNow();
-    }
-
-    private void enterLevel(int level) {
-        lyon.state = lyon.state.with(new ClusterLevel(level, level));
     }
 
     private void reached(MetaState next) {
@@ -99,13 +96,9 @@ class StandbyOpeningTest {
     }
 
     @Test
-    void aPromotionThatCouldNotBeWithdrawnNeedsItsGroups() {
-        assertThatThrownBy(() -> admin().promote(standby, NOW))
-                .hasMessageContaining("has no leader");
-        assertThat(lyon.backups().follower(standby).phase()).isEqualTo(Follower.Phase.FOLLOWING);
-
-        enterLevel(6);
+    void aPromotionOpensTheVolumes() {
         admin().promote(standby, NOW);
+
         assertThat(lyon.backups().followerOf(copy)).isEmpty();
     }
 
@@ -123,17 +116,12 @@ class StandbyOpeningTest {
     }
 
     @Test
-    void aStandbyKeepsItsTagsIfTheLevelRisesWhileItOpens() {
+    void aStoppedStandbyKeepsItsTags() {
         Map<String, String> own = Map.of("tier", "gold");
         lyon.log(
                         new VolumeCommand.SetLabels(
                                 copy, new VolumeLabels.Change(Optional.empty(), own, List.of())))
                 .orThrow();
-        whileWaiting =
-                () -> {
-                    enterLevel(6);
-                    lyon.settle();
-                };
 
         admin().stopStandby(standby);
 

@@ -84,7 +84,7 @@ public final class BackupDesk {
         requireWorker(report.worker());
         if (report.step().orElse(null) instanceof JobStep.Unexpected found) {
             // The job fails on these backups. Its next try knows them.
-            verifiableFrozen(found.backup().chain())
+            frozen(found.backup().chain())
                     .filter(chain -> verifies(report.job(), chain))
                     .ifPresent(chain -> dispatch.verify(verification(chain, Optional.empty())));
         }
@@ -96,10 +96,9 @@ public final class BackupDesk {
                 .anyMatch(chore -> BackupPlan.subjectOf(chain, chore).equals(job.subject()));
     }
 
-    Optional<Chain> verifiableFrozen(UUID id) {
+    Optional<Chain> frozen(UUID id) {
         return Optional.ofNullable(backups().chains().get(id))
-                .filter(chain -> chain.phase() == Chain.Phase.FROZEN)
-                .filter(chain -> leader.level().inForce() >= ClusterLevel.FROZEN_VERIFICATION);
+                .filter(chain -> chain.phase() == Chain.Phase.FROZEN);
     }
 
     /** With the backups that the store has, which the cluster may have forgotten. */
@@ -122,7 +121,8 @@ public final class BackupDesk {
     }
 
     private void requireWorker(String name) {
-        leader.requireLevel(ClusterLevel.BACKUPS, "a backup worker");
+        // Some jobs delete objects before they log a step.
+        leader.requireLevel(ClusterLevel.OLDEST_SERVING, "a backup worker");
         Caller caller = leader.caller();
         if (caller.role() != Role.ANYONE
                 && leader.security()
@@ -244,7 +244,7 @@ public final class BackupDesk {
 
     /** Has a worker answer, since only workers reach stores and keys. */
     <T> T ask(BackupJob question, Optional<String> worker, Class<T> answer) {
-        leader.requireLevel(ClusterLevel.BACKUPS, "a backup");
+
         CompletableFuture<String> asked = workers().ask(question, worker);
         try {
             for (long waitedMs = 0; !awaits(asked); waitedMs += POLL_MS) {

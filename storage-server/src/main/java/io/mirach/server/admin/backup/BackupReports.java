@@ -424,8 +424,8 @@ public final class BackupReports {
     }
 
     /** By name, going by the surveys of at most that age. */
-    public List<KeyView> keys(boolean surveyed, long maxAgeMs) {
-        return new KeyReports(backups, new KeySurveys(backups, workers), surveyed, maxAgeMs)
+    public List<KeyView> keys(long maxAgeMs) {
+        return new KeyReports(backups, new KeySurveys(backups, workers), maxAgeMs)
                 .all(this::volumeOf);
     }
 

@@ -104,7 +104,7 @@ final class CatchUp {
         desk.awaitWorker();
     }
 
-    /** An empty page of chains needs no key, and workers of every release answer it. */
+    /** An empty page of chains needs no key. */
     private CompletableFuture<String> probe(String worker) {
         return desk.workers()
                 .ask(
@@ -138,12 +138,9 @@ final class CatchUp {
                 && !failure.remedy().equals(Problem.THROTTLING);
     }
 
-    /** A worker of level 4 gives no answer. */
     private static SourceState stateIn(String answer) {
         try {
-            return answer.isEmpty()
-                    ? SourceState.UNEXAMINED
-                    : Json.mapper().readValue(answer, SourceState.class);
+            return Json.mapper().readValue(answer, SourceState.class);
         } catch (JsonProcessingException e) {
             throw new MirachException(
                     ErrorCode.MALFORMED, "the backup worker's answer cannot be read", e);

@@ -11,7 +11,6 @@ import io.mirach.admin.backup.StoredChainView;
 import io.mirach.admin.backup.VolumeBackupsView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.Problems;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupStore;
@@ -130,10 +129,7 @@ public final class ChainAdmin {
                         request.newChain(),
                         desk.time().toSchedule(),
                         Scheduler.randomId());
-        return desk.leader().level().inForce() < ClusterLevel.POLICIES
-                        && request.graceMs().orElse(0L) == 0
-                ? plain
-                : toLog(new BackupChange.Reschedule(plain, request.graceMs()));
+        return toLog(new BackupChange.Reschedule(plain, request.graceMs()));
     }
 
     private BackupChange toLog(BackupChange.OfPolicies change) {
@@ -141,13 +137,7 @@ public final class ChainAdmin {
     }
 
     private BackupChange changeOf(BackupPolicyRequest request) {
-        desk.leader().requireLevel(ClusterLevel.POLICIES, "a backup policy");
-        if (request.policy().keepDeletedMs().isPresent()) {
-            desk.leader()
-                    .requireLevel(
-                            ClusterLevel.DELETED_VOLUMES,
-                            "expiring the backups of deleted volumes");
-        }
+
         return toLog(
                 new BackupChange.SetPolicy(
                         request.policy(),
@@ -165,7 +155,7 @@ public final class ChainAdmin {
     }
 
     private SchedulePreview preview(BackupChange change) {
-        desk.leader().requireLevel(change.level(), "this change");
+
         MetaState state = desk.leader().state();
         MetaTransition made = MetaTransition.apply(state, new BackupCommand(change));
         made.reply().orThrowUnlogged();
@@ -188,7 +178,7 @@ public final class ChainAdmin {
     }
 
     public void removePolicy(String name) {
-        desk.leader().requireLevel(ClusterLevel.POLICIES, "a backup policy");
+
         desk.change(
                 toLog(
                         new BackupChange.RemovePolicy(
@@ -260,7 +250,7 @@ public final class ChainAdmin {
     public ChainView verify(BackupId backup) {
         return upkeep(
                 backup.chain(),
-                desk.verifiableFrozen(backup.chain())
+                desk.frozen(backup.chain())
                         .<BackupChange>map(
                                 chain -> desk.verification(chain, Optional.of(backup.number())))
                         .orElse(new BackupChange.OrderVerification(backup)));

@@ -1,7 +1,6 @@
 package io.mirach.server.admin.backup;
 
 import io.mirach.admin.backup.work.BackupJob;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
 import io.mirach.protocol.ErrorCode;
@@ -15,15 +14,12 @@ import java.util.Map;
 
 /** What the primary site does to keep its volumes. */
 record Handovers(BackupDesk desk) {
-    static boolean areInForce(BackupDesk desk) {
-        return desk.leader().level().inForce() >= ClusterLevel.HANDOVERS;
-    }
 
     /**
      * @param force whether to do without the marks in the stores
      */
     void undoDemotion(VolumeId volume, boolean force) {
-        if (force || !areInForce(desk) || desk.leader().isDryRun()) {
+        if (force || desk.leader().isDryRun()) {
             desk.change(new BackupChange.Demote(volume, false));
             return;
         }
@@ -70,7 +66,7 @@ record Handovers(BackupDesk desk) {
     void endSplits(Backups before, List<VolumeId> volumes) {
         for (VolumeId volume : volumes) {
             for (Chain chain : before.chainsOf(volume)) {
-                if (chain.split().isPresent() && areInForce(desk)) {
+                if (chain.split().isPresent()) {
                     desk.change(
                             new BackupChange.DismissSuccessor(
                                     volume, chain.split().get().successor()));

@@ -56,15 +56,11 @@ public final class KeyAdmin {
         this.desk = desk;
     }
 
-    private boolean hasVersions() {
-        return desk.leader().level().inForce() >= ClusterLevel.KEY_VERSIONS;
-    }
-
     /** By name. Has the stores surveyed first. */
     public List<KeyView> keys() {
         Backups backups = desk.backups();
-        if (!hasVersions() || desk.workers().areMissing()) {
-            return desk.reports().keys(hasVersions(), 0);
+        if (desk.workers().areMissing()) {
+            return desk.reports().keys(0);
         }
         List<CompletableFuture<String>> surveys = new KeySurveys(backups, desk.workers()).refresh();
         try {
@@ -76,12 +72,12 @@ public final class KeyAdmin {
         } finally {
             surveys.forEach(each -> each.cancel(false));
         }
-        return desk.reports().keys(true, SURVEY_VALID_MS);
+        return desk.reports().keys(SURVEY_VALID_MS);
     }
 
     /** A worker is asked for more as the stream goes on. */
     public Stream<StoredKeyView> storedKeys(String name, Optional<UUID> after) {
-        desk.leader().requireLevel(ClusterLevel.KEY_VERSIONS, "listing a store's key versions");
+
         BackupStore store = desk.backups().store(name);
         Function<Optional<UUID>, StoredKeyView[]> page =
                 last ->
@@ -127,12 +123,7 @@ public final class KeyAdmin {
     }
 
     public KeyView rotate(String key) {
-        WrappedKey sample = sample(desk.backups().key(key).name());
-        return change(
-                key,
-                hasVersions()
-                        ? new BackupChange.AddKeyVersion(sample)
-                        : new BackupChange.RotateKey(sample));
+        return change(key, new BackupChange.AddKeyVersion(sample(desk.backups().key(key).name())));
     }
 
     private WrappedKey sample(String key) {
@@ -163,7 +154,7 @@ public final class KeyAdmin {
 
     private KeyView change(String key, BackupChange change) {
         desk.change(change);
-        return desk.reports().keys(hasVersions(), SURVEY_VALID_MS).stream()
+        return desk.reports().keys(SURVEY_VALID_MS).stream()
                 .filter(view -> view.name().equals(key))
                 .findFirst()
                 .orElseThrow();
@@ -201,7 +192,7 @@ public final class KeyAdmin {
                         .filter(key -> key.erasure().isEmpty() && doomed.test(key))
                         .map(WrappingKey::name)
                         .collect(Collectors.toSet());
-        if (keys.isEmpty() || !hasVersions()) {
+        if (keys.isEmpty()) {
             return;
         }
         for (String store : desk.backups().stores().keySet()) {

@@ -68,8 +68,7 @@ record Pairing(BackupDesk desk, StandbyRequest request, Chosen source) {
                     .withRemedy(
                             "name its project with --project, or create a new volume with --prefix");
         }
-        // Below level 5 nothing records identities or stopped standbys.
-        if (!request.matchNames() && Handovers.areInForce(desk)) {
+        if (!request.matchNames()) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "volume %s is not known to be a copy of the volume in chain %s"

@@ -69,7 +69,7 @@ final class Promotions {
             throw CatchUp.notReady();
         }
         StandbyOpening opening = new StandbyOpening(desk, standby);
-        opening.requireGroups();
+
         List<Backup> held = seen.map(state -> confirmed(standby, state)).orElse(standby.backups());
         Optional<Problem> missing = missingVolumes(held);
         if (missing.isPresent() && !request.now()) {
@@ -92,8 +92,7 @@ final class Promotions {
                         standby.numbers(),
                         desk.time().toSchedule(),
                         Scheduler.randomId());
-        opening.order(
-                Handovers.areInForce(desk) ? new BackupChange.PromoteAwaitingKeys(order) : order);
+        opening.order(new BackupChange.PromoteAwaitingKeys(order));
         warnOfMissingKeys(standby);
         announce(standby, seen.isPresent());
         opening.requireUnrecovered();
@@ -228,7 +227,7 @@ final class Promotions {
                 "the volumes have no backups, and the other site cannot notice the promotion, until store "
                         + store.name()
                         + " can be written";
-        if (reachable && Handovers.areInForce(desk)) {
+        if (reachable) {
             List<BackupJob.Watch> watches =
                     promoted.volumes().stream()
                             .flatMap(volume -> backups.chainsOf(volume).stream())

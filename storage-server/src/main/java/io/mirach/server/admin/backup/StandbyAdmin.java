@@ -75,10 +75,6 @@ public final class StandbyAdmin {
 
     public void stopStandby(long id) {
         desk.markIfSuspended(standby(id));
-        new StandbyOpening(desk, standby(id))
-                .order(
-                        Handovers.areInForce(desk)
-                                ? new BackupChange.StopStandby(id)
-                                : new BackupChange.StopFollowing(id));
+        new StandbyOpening(desk, standby(id)).order(new BackupChange.StopStandby(id));
     }
 }

@@ -3,29 +3,22 @@ package io.mirach.server.admin.backup;
 import static java.util.Objects.requireNonNull;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Doubt;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
-import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Follower;
-import io.mirach.server.metadata.backup.StandbyTags;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/**
- * Orders a standby's promotion or stop, and waits until its volumes open. Below level 6 the log
- * does not track a standby, so this does what a leader can do alone. For one request.
- */
+/** Orders a standby's promotion or stop, and waits until its volumes open. For one request. */
 final class StandbyOpening {
     private static final long OPEN_MS = 20_000;
 
@@ -46,36 +39,15 @@ final class StandbyOpening {
                 .forEach(group -> raftGroups.put(group.id(), group.raftGroupId()));
     }
 
-    private static boolean canTrack(BackupDesk desk) {
-        return desk.leader().level().inForce() >= ClusterLevel.TRACKED_STANDBYS;
-    }
-
     static void track(BackupDesk desk, Follower standby) {
         // A dry run would end here, before the change that it is about.
-        if (canTrack(desk) && !standby.tracked() && !desk.leader().isDryRun()) {
+        if (!standby.tracked() && !desk.leader().isDryRun()) {
             desk.change(new BackupChange.TrackStandby(standby.id()));
         }
     }
 
-    /** An untracked promotion cannot be withdrawn, so it must not wait for a recovery. */
-    void requireGroups() {
-        if (canTrack(desk) || standby.phase() != Follower.Phase.FOLLOWING) {
-            return;
-        }
-        raftGroups.forEach(
-                (group, raftGroup) -> {
-                    if (!desk.leader().hasLeader(raftGroup)) {
-                        throw new MirachException(
-                                        ErrorCode.VOLUME_NOT_READY,
-                                        "the standby's " + group + " has no leader")
-                                .withRemedy("see 'mirach status', then repeat the command");
-                    }
-                });
-    }
-
     void order(BackupChange ending) {
-        // Asked first, since the level may rise while the volumes open.
-        boolean tracked = canTrack(desk);
+
         track(desk, standby);
         markIfOnOneDisk();
         desk.change(ending);
@@ -92,11 +64,6 @@ final class StandbyOpening {
                             ErrorCode.CONFLICT,
                             "the promotion is withdrawn, since a placement group was recovered")
                     .withRemedy("repeat the command, which checks the volumes again");
-        }
-        if (!tracked) {
-            standby.members().stream()
-                    .filter(member -> member.content().checked())
-                    .forEach(this::putTagsBack);
         }
     }
 
@@ -123,27 +90,9 @@ final class StandbyOpening {
         return present().filter(Follower::opening).isPresent();
     }
 
-    private void putTagsBack(Follower.Member member) {
-        Volume was = before.volumes().find(member.volume()).orElseThrow();
-        Map<String, String> tags = StandbyTags.ifTracked(was, member);
-        Map<String, String> restored = member.content().backup().volume().labels().tags();
-        if (!tags.equals(restored)) {
-            List<String> surplus =
-                    restored.keySet().stream()
-                            .filter(key -> !tags.containsKey(key))
-                            .sorted()
-                            .toList();
-            desk.leader()
-                    .change(
-                            new VolumeCommand.SetLabels(
-                                    was.id(),
-                                    new VolumeLabels.Change(Optional.empty(), tags, surplus)));
-        }
-    }
-
     /** For the answer that names the volumes' backups. */
     void requireUnrecovered() {
-        // The request repeats an untracked promotion, whose check a recovery has voided.
+        // A promotion from before level 6 is untracked, so a recovery voids only its check.
         if (standby.opening() && !standby.checked()) {
             throw recovered("a placement group");
         }

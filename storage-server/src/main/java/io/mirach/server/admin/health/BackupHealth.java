@@ -73,7 +73,7 @@ public record BackupHealth(
                 reports.revertedSince(nowMs - REVERTED_WARNING_MS),
                 reports.restores(),
                 reports.standbys(),
-                reports.keys(true, Long.MAX_VALUE),
+                reports.keys(Long.MAX_VALUE),
                 reports.lacksWorker(),
                 nowMs);
     }

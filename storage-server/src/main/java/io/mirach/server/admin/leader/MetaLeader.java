@@ -45,7 +45,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -273,11 +272,6 @@ public final class MetaLeader {
         while (meta.leads() && !observations.complete(map.image())) {
             observations.awaitNews(POLL_HEARTBEATS_MS);
         }
-    }
-
-    /** As far as heartbeats show. */
-    public boolean hasLeader(UUID raftGroupId) {
-        return observations.leader(raftGroupId).isPresent();
     }
 
     public LoneReplicas loneReplicas() {

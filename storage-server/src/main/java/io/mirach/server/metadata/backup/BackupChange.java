@@ -65,8 +65,9 @@ public sealed interface BackupChange {
     /** Returns the reply's id, or 0. */
     long applyTo(Edit edit);
 
+    /** The lowest feature level that can log it; 0 if every serving cluster can. */
     default int level() {
-        return ClusterLevel.BACKUPS;
+        return 0;
     }
 
     /**
@@ -123,11 +124,6 @@ public sealed interface BackupChange {
         default long applyTo(Edit edit) {
             return applyTo(edit, new Replacing.AtLevel5(atMs()));
         }
-
-        @Override
-        default int level() {
-            return ClusterLevel.POLICIES;
-        }
     }
 
     /** Sets a schedule with a grace period. Reply: the schedule's id. */
@@ -145,12 +141,6 @@ public sealed interface BackupChange {
 
     record SetPolicy(BackupPolicy policy, Optional<Long> graceMs, long atMs, UUID seed)
             implements OfPolicies {
-        @Override
-        public int level() {
-            return policy.keepDeletedMs().isPresent()
-                    ? ClusterLevel.DELETED_VOLUMES
-                    : ClusterLevel.POLICIES;
-        }
 
         @Override
         public long applyTo(Edit edit, Replacing replacing) {
@@ -178,10 +168,6 @@ public sealed interface BackupChange {
 
     /** One of those, which keeps all that earlier changes have promised. Reply: the same. */
     record Retaining(OfPolicies change, RuleChange time) implements BackupChange {
-        @Override
-        public int level() {
-            return ClusterLevel.KEPT_RETENTION;
-        }
 
         @Override
         public long applyTo(Edit edit) {
@@ -191,10 +177,6 @@ public sealed interface BackupChange {
 
     /** Tells these chains of deleted volumes a time on which the clocks agree. */
     record ExpireDeleted(List<UUID> chains, long atMs) implements BackupChange {
-        @Override
-        public int level() {
-            return ClusterLevel.DELETED_VOLUMES;
-        }
 
         @Override
         public long applyTo(Edit edit) {
@@ -291,10 +273,6 @@ public sealed interface BackupChange {
      */
     record VerifyFrozen(UUID chain, List<Chain.Kept> stored, Optional<Long> number)
             implements BackupChange {
-        @Override
-        public int level() {
-            return ClusterLevel.FROZEN_VERIFICATION;
-        }
 
         @Override
         public long applyTo(Edit edit) {
@@ -344,16 +322,8 @@ public sealed interface BackupChange {
         }
     }
 
-    /** What level 5 adds to failovers. */
-    sealed interface Handover extends BackupChange {
-        @Override
-        default int level() {
-            return ClusterLevel.HANDOVERS;
-        }
-    }
-
     /** A promotion after which a volume without a key gets a schedule that waits for one. */
-    record PromoteAwaitingKeys(Promote order) implements Handover {
+    record PromoteAwaitingKeys(Promote order) implements BackupChange {
         @Override
         public long applyTo(Edit edit) {
             FollowerChanges.promote(edit, order, true);
@@ -362,7 +332,7 @@ public sealed interface BackupChange {
     }
 
     /** Undoes a demotion. Refused with FENCED if a backup after the marked ones may be final. */
-    record Reopen(VolumeId volume, List<BackupId> marked) implements Handover {
+    record Reopen(VolumeId volume, List<BackupId> marked) implements BackupChange {
         @Override
         public long applyTo(Edit edit) {
             Reopening.apply(edit, this);
@@ -371,7 +341,7 @@ public sealed interface BackupChange {
     }
 
     /** Ends a split brain in favour of this cluster. */
-    record DismissSuccessor(VolumeId volume, UUID successor) implements Handover {
+    record DismissSuccessor(VolumeId volume, UUID successor) implements BackupChange {
         @Override
         public long applyTo(Edit edit) {
             SplitBrains.dismiss(edit, volume, successor);
@@ -380,7 +350,7 @@ public sealed interface BackupChange {
     }
 
     /** Stops a standby, and remembers what its volumes were copies of. */
-    record StopStandby(long id) implements Handover {
+    record StopStandby(long id) implements BackupChange {
         @Override
         public long applyTo(Edit edit) {
             FollowerChanges.stopAndRemember(edit, id);
@@ -390,10 +360,6 @@ public sealed interface BackupChange {
 
     /** Makes a standby {@link Follower#tracked}. */
     record TrackStandby(long id) implements BackupChange {
-        @Override
-        public int level() {
-            return ClusterLevel.TRACKED_STANDBYS;
-        }
 
         @Override
         public long applyTo(Edit edit) {
@@ -427,12 +393,8 @@ public sealed interface BackupChange {
         }
     }
 
-    /** Unlike {@link RotateKey}, it leaves the checked version in use. */
+    /** The checked version stays in use. */
     record AddKeyVersion(WrappedKey sample) implements BackupChange {
-        @Override
-        public int level() {
-            return ClusterLevel.KEY_VERSIONS;
-        }
 
         @Override
         public long applyTo(Edit edit) {
@@ -441,6 +403,7 @@ public sealed interface BackupChange {
         }
     }
 
+    /** Only in logs from before level 5. */
     record RotateKey(WrappedKey sample) implements BackupChange {
         @Override
         public long applyTo(Edit edit) {
@@ -484,10 +447,6 @@ public sealed interface BackupChange {
     /** A worker's step. Backups expire only if the clocks can be trusted. */
     record Reported(String worker, JobStep step, long atMs, boolean expires)
             implements BackupChange {
-        @Override
-        public int level() {
-            return step.level();
-        }
 
         @Override
         public long applyTo(Edit edit) {

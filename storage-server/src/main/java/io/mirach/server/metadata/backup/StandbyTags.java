@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** A standby's volume opens with its source's tags, and with the changes that were made here. */
-public final class StandbyTags {
+final class StandbyTags {
     private StandbyTags() {}
 
     private static Map<String, String> ofSource(Follower.Member member) {
@@ -24,11 +24,6 @@ public final class StandbyTags {
         return member.inherited()
                 .map(inherited -> merged(volume, member, inherited))
                 .orElse(ofSource(member));
-    }
-
-    /** What the volume would open with if it were tracked now. */
-    public static Map<String, String> ifTracked(Volume volume, Follower.Member member) {
-        return merged(volume, member, shared(volume, member));
     }
 
     private static Map<String, String> merged(

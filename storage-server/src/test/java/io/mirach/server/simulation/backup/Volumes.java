@@ -118,7 +118,7 @@ final class Volumes {
                             site,
                             () ->
                                     !tagged
-                                            || site.reports().keys(false, 0).stream()
+                                            || site.reports().keys(0).stream()
                                                     .noneMatch(
                                                             key ->
                                                                     key.state()

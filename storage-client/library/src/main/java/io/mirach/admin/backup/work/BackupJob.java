@@ -39,7 +39,6 @@ import java.util.UUID;
 public sealed interface BackupJob {
     /**
      * @param complete whether only the manifests are left to write
-     * @param watches none below level 5
      */
     record BackUp(
             BackupStore store,
@@ -48,11 +47,7 @@ public sealed interface BackupJob {
             boolean complete,
             List<Source> sources,
             List<Watch> watches)
-            implements BackupJob {
-        public BackUp {
-            watches = Objects.requireNonNullElse(watches, List.of());
-        }
-    }
+            implements BackupJob {}
 
     /**
      * Where to look for a promoted standby of a chain's volume.
@@ -70,7 +65,6 @@ public sealed interface BackupJob {
     record MarkReopened(BackupStore store, List<BackupId> backups) implements BackupJob {}
 
     /**
-     * @param description empty below level 5
      * @param key empty until the chain has one
      * @param rotation of the wrapping key
      * @param base the previous backup; empty: all is written whole
@@ -82,7 +76,7 @@ public sealed interface BackupJob {
             Backup backup,
             VolumeId volume,
             long snapshot,
-            Optional<Description> description,
+            Description description,
             Optional<WrappedChainKey> key,
             int rotation,
             Optional<HeldBackup> base,

@@ -11,7 +11,7 @@ import java.util.List;
 public record Chosen(Backup backup, ChoiceView view) {
     private static final String VIEW = "choice";
 
-    /** Releases below level 5 send and expect the backup alone, and skip a further field. */
+    /** The backup's own fields, and one more for the view. */
     public JsonNode toJson() {
         return Json.mapper()
                 .<ObjectNode>valueToTree(backup)
@@ -20,11 +20,7 @@ public record Chosen(Backup backup, ChoiceView view) {
 
     public static Chosen fromJson(JsonNode json) {
         Backup backup = Json.mapper().convertValue(json, Backup.class);
-        return new Chosen(
-                backup,
-                json.has(VIEW)
-                        ? Json.mapper().convertValue(json.get(VIEW), ChoiceView.class)
-                        : ChoiceView.of(backup));
+        return new Chosen(backup, Json.mapper().convertValue(json.get(VIEW), ChoiceView.class));
     }
 
     public Chosen with(String name, List<String> moreWarnings) {

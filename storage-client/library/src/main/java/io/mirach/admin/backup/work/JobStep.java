@@ -2,7 +2,6 @@ package io.mirach.admin.backup.work;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
@@ -37,10 +36,6 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = JobStep.Unrestorable.class, name = "unrestorable")
 })
 public sealed interface JobStep {
-    /** The lowest cluster level that can log it. */
-    default int level() {
-        return ClusterLevel.BACKUPS;
-    }
 
     /** A chain's first key is logged before it is stored, and only one is ever accepted. */
     record Wrapped(UUID chain, WrappedChainKey key) implements JobStep {}
@@ -51,12 +46,7 @@ public sealed interface JobStep {
      * @param previousAtMs of the record that it follows; 0 for the first
      */
     record Described(UUID chain, long previousAtMs, ChainRecord record, boolean stored)
-            implements JobStep {
-        @Override
-        public int level() {
-            return ClusterLevel.CHAIN_RECORDS;
-        }
-    }
+            implements JobStep {}
 
     record Uploaded(long schedule, long attempt, UUID chain, List<Region> regions)
             implements JobStep {}
@@ -64,13 +54,8 @@ public sealed interface JobStep {
     /** From here on the manifests are decided. */
     record Complete(long schedule, long attempt) implements JobStep {}
 
-    /** What the leader logs for {@link Complete} from level 5 on. */
-    record Decided(long schedule, long attempt) implements JobStep {
-        @Override
-        public int level() {
-            return ClusterLevel.REVERSIONS;
-        }
-    }
+    /** What the leader logs for {@link Complete}. */
+    record Decided(long schedule, long attempt) implements JobStep {}
 
     /**
      * The store has a backup that the job does not know. Refused with FENCED if the cluster knows
@@ -79,12 +64,7 @@ public sealed interface JobStep {
      * @param differs whether the job knows the number, but other content
      * @param seed for the ids of new chains
      */
-    record Unexpected(BackupId backup, boolean differs, UUID seed) implements JobStep {
-        @Override
-        public int level() {
-            return ClusterLevel.REVERSIONS;
-        }
-    }
+    record Unexpected(BackupId backup, boolean differs, UUID seed) implements JobStep {}
 
     /**
      * @param manifests in the order of the job's sources
@@ -94,12 +74,7 @@ public sealed interface JobStep {
     record Written(String digest, long dataBytes, long addedBytes, Optional<Successor> successor) {}
 
     /** A standby of the chain's volume was promoted. */
-    record SuccessorFound(UUID chain, Successor successor) implements JobStep {
-        @Override
-        public int level() {
-            return ClusterLevel.HANDOVERS;
-        }
-    }
+    record SuccessorFound(UUID chain, Successor successor) implements JobStep {}
 
     /**
      * @param unsound the chain whose previous backup cannot be built on
@@ -122,8 +97,8 @@ public sealed interface JobStep {
             long settled)
             implements JobStep {
         /**
-         * Damage that other work has found. Every release applies it as the verification of a
-         * backup 0, which does not exist.
+         * Damage that other work has found. It applies as the verification of a backup 0, which
+         * does not exist.
          */
         public static ChoreDone damage(UUID chain, Set<Long> backups, Set<Integer> regions) {
             return new ChoreDone(
