@@ -124,7 +124,7 @@ class Api:
         """Make a change that has no effect if Cinder dies or gives up, and it comes after the volume's next use."""
         revision = self.call("GET", route("volumes", volume)).get("revision")
         if not revision:
-            raise MirachError("the cluster is not at level 4")
+            raise MirachError("the cluster tells no revision of the volume")
         query = urllib.parse.urlencode({"revision": revision})
         return self.call(method, path + ("&" if "?" in path else "?") + query, body)
 

@@ -41,7 +41,4 @@ def refuse_if_moving(api: Api, name: str) -> None:
 
 
 def _progress(api: Api, name: str) -> Json:
-    # Nodes of an older release lack the route.
-    with tolerating("INVALID_ARGUMENT"):
-        return api.call("GET", route("volumes", name, "move"))
-    return {"state": "DONE", "to": api.call("GET", route("volumes", name))["pool"]}
+    return api.call("GET", route("volumes", name, "move"))

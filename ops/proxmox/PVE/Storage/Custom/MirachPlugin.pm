@@ -151,7 +151,7 @@ my sub change ($scfg, $method, $path, $rest, $body) {
 
 # The query of a change that must have no effect if others have used this volume since, however late it comes.
 my sub as_of ($volume) {
-    my ($revision) = ($volume->{revision} // '') =~ /\A([\w.-]+)\z/ or die "the Mirach cluster is not at level 4\n";
+    my ($revision) = ($volume->{revision} // '') =~ /\A([\w.-]+)\z/ or die "the Mirach cluster tells no revision of the volume\n";
     return "revision=$revision";
 }
 

@@ -1,7 +1,7 @@
 /** @import { Disk, OverviewSpace, UsableSpace } from "./views.js" */
 
 /**
- * A metadata leader of an earlier release gives only raw figures.
+ * A disk that is not measured has only raw figures.
  * @type {(space: Disk | OverviewSpace, rawBytes: number) => UsableSpace}
  */
 export const usableSpace = ({ usable, usedBytes, availableBytes }, rawBytes) =>

@@ -21,7 +21,7 @@ export function spaceCard({ volumes, problems }, { space }) {
     p({ class: "lead" }, size(usable.freeBytes), quiet(` free of ${size(usable.totalBytes)}`)),
     meter(usable.liveBytes / usable.totalBytes, tone),
     facts({
-      "Live data": !!space.usable && size(usable.liveBytes),
+      "Live data": size(usable.liveBytes),
       "Used by Mirach": `${size(usedBytes)} of ${size(totalBytes)} raw`,
       "Other files": foreignBytes > totalBytes / 100 && size(foreignBytes),
       Provisioned: size(volumes.provisionedBytes),

@@ -39,17 +39,12 @@ public abstract class ChangeCommand implements Callable<Integer> {
         return requests().stream().filter(call -> !call.isRead()).toList();
     }
 
-    /** Repeats some of the cluster's rules, for levels that have no dry runs. Add no new ones. */
-    protected void checkForOldCluster(AdminClient client) {}
-
     /** Says what would be done. It checks only what the cluster's dry run cannot. */
     protected abstract String check(AdminClient client);
 
     /** Fails as the change would, and changes nothing. */
     protected final void requireAccepted(AdminClient client) {
-        if (!client.calls().dryRun(changes(client))) {
-            checkForOldCluster(client);
-        }
+        client.calls().dryRun(changes(client));
     }
 
     /** Whether the dry run is also a report for those who may only read. */
@@ -65,7 +60,7 @@ public abstract class ChangeCommand implements Callable<Integer> {
             if (!report || e.code() != ErrorCode.FORBIDDEN) {
                 throw e;
             }
-            checkForOldCluster(client);
+
             PrintWriter err = spec.commandLine().getErr();
             err.println(
                     Printable.line("warning: the change needs another role: " + e.getMessage()));

@@ -1,13 +1,9 @@
 package io.mirach.cli;
 
-import io.mirach.admin.AdminClient;
-import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.HostOrderView.PathView;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -16,19 +12,6 @@ import java.util.stream.Collectors;
 /** How commands show host orders and their paths. */
 public final class HostPaths {
     private HostPaths() {}
-
-    /** All that the caller may see. */
-    public static List<HostOrderView> fetch(AdminClient client) {
-        try {
-            return new HostClient(client).all();
-        } catch (MirachException e) {
-            // Older releases have neither the route nor such orders.
-            if (e.code() == ErrorCode.INVALID_ARGUMENT) {
-                return List.of();
-            }
-            throw e;
-        }
-    }
 
     /** One row for each path. */
     public static Table table(List<HostOrderView> orders) {

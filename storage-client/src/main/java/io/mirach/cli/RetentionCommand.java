@@ -37,8 +37,8 @@ public abstract class RetentionCommand extends ChangeCommand {
         this.things = things;
     }
 
-    /** One for each request; empty where the cluster's release has no previews. */
-    protected abstract List<Optional<SchedulePreview>> previews(AdminClient client);
+    /** One for each request. */
+    protected abstract List<SchedulePreview> previews(AdminClient client);
 
     protected final Optional<Long> graceMs() {
         return grace.map(text -> TimeSpan.parseSeconds("--grace", text).toMillis());
@@ -58,11 +58,11 @@ public abstract class RetentionCommand extends ChangeCommand {
 
     /** Asks if necessary, makes the change, and says what it costs and how to undo it. */
     protected final void replace(AdminClient client, PrintWriter out, Runnable change) {
-        List<Optional<SchedulePreview>> previews = previews(client);
+        List<SchedulePreview> previews = previews(client);
         boolean asks =
                 !yes
                         && MirachCommand.contextOf(spec).terminal()
-                        && known(previews).anyMatch(RetentionCommand::losesSomething);
+                        && previews.stream().anyMatch(RetentionCommand::losesSomething);
         if (asks) {
             confirm(String.join("\n", costs(previews)) + ".", "yes");
         }
@@ -70,7 +70,7 @@ public abstract class RetentionCommand extends ChangeCommand {
         if (!asks) {
             costs(previews).forEach(out::println);
         }
-        known(previews)
+        previews.stream()
                 .flatMap(each -> each.undo().stream())
                 .distinct()
                 .forEach(command -> out.println("to undo: " + command));
@@ -83,26 +83,17 @@ public abstract class RetentionCommand extends ChangeCommand {
                 || !preview.unscheduled().isEmpty();
     }
 
-    private static Stream<SchedulePreview> known(List<Optional<SchedulePreview>> previews) {
-        return previews.stream().flatMap(Optional::stream);
-    }
+    private List<String> costs(List<SchedulePreview> previews) {
 
-    private List<String> costs(List<Optional<SchedulePreview>> previews) {
-        if (previews.contains(Optional.<SchedulePreview>empty())) {
-            return List.of(
-                    "the cluster's release cannot say which "
-                            + things
-                            + " will expire, and has no grace period");
-        }
         List<String> lines = new ArrayList<>();
-        names(known(previews).map(SchedulePreview::separated))
+        names(previews.stream().map(SchedulePreview::separated))
                 .ifPresent(
                         names ->
                                 lines.add(
                                         "this splits a consistency group: "
                                                 + names
                                                 + " will no longer be backed up at the same instant"));
-        names(known(previews).map(SchedulePreview::unscheduled))
+        names(previews.stream().map(SchedulePreview::unscheduled))
                 .ifPresent(
                         names ->
                                 lines.add(
@@ -110,7 +101,7 @@ public abstract class RetentionCommand extends ChangeCommand {
                                                 + names
                                                 + "; their backups stay"));
         List<ExpiringView> expiring =
-                known(previews).flatMap(each -> each.expiring().stream()).distinct().toList();
+                previews.stream().flatMap(each -> each.expiring().stream()).distinct().toList();
         expiring.stream().limit(MAX_LISTED).forEach(each -> lines.add(wording(each, things)));
         if (expiring.size() > MAX_LISTED) {
             lines.add(
@@ -123,7 +114,7 @@ public abstract class RetentionCommand extends ChangeCommand {
                             + " volumes will expire");
         }
         Optional<Long> untilMs =
-                known(previews).flatMap(each -> each.graceUntilMs().stream()).min(Long::compare);
+                previews.stream().flatMap(each -> each.graceUntilMs().stream()).min(Long::compare);
         if (untilMs.isPresent()) {
             lines.add(
                     "grace period: the previous retention still applies until "

@@ -1,6 +1,5 @@
 package io.mirach.transfer;
 
-import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.pool.PoolClient;
@@ -374,10 +373,9 @@ public final class VolumeImport {
                         sizeBytes,
                         order.project().orElse(VolumeLabels.DEFAULT_PROJECT));
         if (order.dryRun()) {
-            AdminCall creation = VolumeAdminCalls.create(volume.request(order.pool()));
-            if (!cluster.get().calls().dryRun(List.of(creation))) {
-                checkNameIsFree();
-            }
+            cluster.get()
+                    .calls()
+                    .dryRun(List.of(VolumeAdminCalls.create(volume.request(order.pool()))));
             return "would create volume %s of %s and fill it; nothing is changed (--dry-run)"
                     .formatted(name, WrittenSize.format(sizeBytes));
         }

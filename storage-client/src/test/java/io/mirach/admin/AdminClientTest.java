@@ -159,22 +159,6 @@ class AdminClientTest {
     }
 
     @Test
-    void onlyAnOlderClusterGetsADigestWithoutTheFingerprint() {
-        String call = "POST /v1/volumes/vm1/snapshots/s1/digest";
-        first.refuse(call + "?raft-groups=a", "UNSUPPORTED_VERSION", "needs level 6", "");
-        first.refuse(call + "?raft-groups=b", "INVALID_ARGUMENT", "unknown parameter", "");
-        first.refuse(call + "?raft-groups=c", "CONFLICT", "recovered meanwhile", "");
-        first.refuse(call, "CHECKSUM_MISMATCH", "it has another one", "");
-        SnapshotName name = new SnapshotName("vm1", "s1");
-        assertThat(List.of("a", "b", "c"))
-                .map(n -> failureOf(() -> client().recordDigest(name, "0".repeat(64), n)).code())
-                .containsExactly(
-                        ErrorCode.CHECKSUM_MISMATCH,
-                        ErrorCode.CHECKSUM_MISMATCH,
-                        ErrorCode.CONFLICT);
-    }
-
-    @Test
     void aNodeThatNeverAnswersIsGivenUp() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             HttpEndpoint endpoint = new HttpEndpoint("127.0.0.1", silent.getLocalPort());

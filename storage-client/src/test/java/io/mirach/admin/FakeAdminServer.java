@@ -19,7 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /**
  * A node's HTTP side without a node: answers each call with what the test laid out for it, in turn,
  * the last answer again and again. A call that nothing is laid out for is answered with 404 and no
- * JSON, as a foreign server would.
+ * JSON, as a foreign server would; but a dry run is accepted.
  */
 public final class FakeAdminServer implements AutoCloseable {
     /**
@@ -129,7 +129,9 @@ public final class FakeAdminServer implements AutoCloseable {
     private Answer next(String call) {
         Deque<Answer> queue = answers.get(call);
         if (queue == null) {
-            return new Answer(404, "not found", false);
+            return call.equals("POST " + Routes.DRY_RUN)
+                    ? new Answer(204, "", false)
+                    : new Answer(404, "not found", false);
         }
         synchronized (queue) {
             return queue.size() > 1 ? queue.poll() : queue.peek();

@@ -197,7 +197,11 @@ class ReadCommandsTest extends CliOnFakeServer {
         server.on(
                 "GET /v1/df",
                 new DfView(
-                        new StatusView.Capacity(20L << 30, 9L << 30, 5L << 30, Optional.empty()),
+                        new StatusView.Capacity(
+                                20L << 30,
+                                9L << 30,
+                                5L << 30,
+                                Optional.of(new UsableSpace(12L << 30, 6L << 30, 6L << 30))),
                         10L << 30,
                         List.of(
                                 new DfView.Row(
@@ -217,14 +221,14 @@ class ReadCommandsTest extends CliOnFakeServer {
                                         5L << 30,
                                         0,
                                         DfView.Fill.FULL,
-                                        Optional.empty()))));
+                                        Optional.of(new UsableSpace(4L << 30, 4L << 30, 0))))));
         assertThat(run("df").out())
                 .isEqualTo(
                         """
                         NODE    DATA DIR    SIZE   USED   FREE  USABLE   LIVE  WRITABLE  FULL
                         node-1  /d/1      10 GiB  4 GiB  5 GiB   8 GiB  2 GiB     6 GiB   25%  ok
-                        node-2  /d/2      10 GiB  5 GiB    0 B       -      -         -  100%  FULL: writes stopped
-                        total   -         20 GiB  9 GiB  5 GiB       -      -         -   75%  -
+                        node-2  /d/2      10 GiB  5 GiB    0 B   4 GiB  4 GiB       0 B  100%  FULL: writes stopped
+                        total   -         20 GiB  9 GiB  5 GiB  12 GiB  6 GiB     6 GiB   50%  -
 
                         volumes provisioned: 10 GiB (thin; each stored block takes its size in every replica)
                         to see what volumes can still write after replication: mirach pool ls

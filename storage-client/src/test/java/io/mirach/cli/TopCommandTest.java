@@ -148,14 +148,6 @@ class TopCommandTest extends CliOnFakeServer {
     }
 
     @Test
-    void nodeOfAnOlderReleaseIsNamed() {
-        server.on("GET /v1/nodes", List.of(upNode("n1", server)));
-        server.raw(METRICS, 200, "mirach_map_version 4.0\n");
-        assertThat(run("top", "--once").out())
-                .contains("warning: n1 runs a release that does not count volumes");
-    }
-
-    @Test
     void eachIntervalFollowsTheOneBeforeUntilCtrlC() {
         server.on("GET /v1/nodes", List.of(upNode("n1", server)));
         server.raw(METRICS, 200, page(requests("a", "read", 10, 0)));

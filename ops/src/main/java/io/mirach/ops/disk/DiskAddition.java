@@ -41,18 +41,10 @@ public final class DiskAddition implements LocalDisks {
     }
 
     private static Optional<DiskPreparation.KeySource> recoveryKey(Path socket) {
-        try {
-            return DiskEncryptionCalls.show(AdminClient.ofSocket(socket))
-                    .publicKey()
-                    .map(RecoveryKey::parse)
-                    .map(key -> () -> key);
-        } catch (MirachException e) {
-            if (e.code() != ErrorCode.INVALID_ARGUMENT) {
-                throw e;
-            }
-            // A release that lacks the route cannot be in a cluster with a recovery key.
-            return Optional.empty();
-        }
+        return DiskEncryptionCalls.show(AdminClient.ofSocket(socket))
+                .publicKey()
+                .map(RecoveryKey::parse)
+                .map(key -> () -> key);
     }
 
     /** A device with data is taken only if the node misses that very disk. */

@@ -34,8 +34,7 @@ import java.util.concurrent.TimeUnit;
 final class DiskChecks {
     private static final long SMALL_BYTES = 10L << 30;
     private static final long MIN_RESERVE_BYTES = 256L << 20;
-    // Release 0.5.0 keeps back a fiftieth of a large disk too.
-    private static final int OLDER_RESERVE_PART = 50;
+
     private static final int NEAR_FULL_PERCENT = 15;
     private static final int BLOCK_BYTES = 4096;
     private static final int SYNCS = 50;
@@ -218,14 +217,7 @@ final class DiskChecks {
             return Check.DISK_SIZE.error(
                     dir, detail + "; the reserve is " + ByteSize.format(reserveBytes), remedy);
         }
-        long olderReserveBytes = Math.max(reserveBytes, totalBytes / OLDER_RESERVE_PART);
-        if (inUse && freeBytes < olderReserveBytes) {
-            return Check.DISK_SIZE.warn(
-                    dir,
-                    detail + ", which is less than " + ByteSize.format(olderReserveBytes),
-                    "do not downgrade until that much is free again: older releases stop writes"
-                            + " below it");
-        }
+
         if (!inUse && freeBytes < totalBytes / 100 * NEAR_FULL_PERCENT) {
             return Check.DISK_SIZE.warn(
                     dir, detail + ", which is less than " + NEAR_FULL_PERCENT + " %", remedy);

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  *
  * @param aheadMs by how much the node's clock is certainly ahead of ours; negative if it is behind
  * @param ownMtu of the interface with this end's address; 0 if unknown
- * @param peerMtu the same for the node; 0 for releases that do not report it
+ * @param peerMtu the same for the node
  */
 record HealthProbe(long aheadMs, int ownMtu, int peerMtu) {
     // Long enough for a lost SYN to be sent twice more.

@@ -3,7 +3,6 @@ package io.mirach.ops.setup;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.backup.AddStoreRequest;
 import io.mirach.admin.backup.BackupClient;
-import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.cli.ClusterChoice;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.BackupStore;
@@ -102,7 +101,7 @@ final class BackupSetupCommand implements Callable<Integer> {
         worker.start();
         machine.tell("the worker tests the store");
         BackupStore added = backups.addStore(store);
-        keys.restoreForStore(storedKeys(backups, store.name()), backups.keys());
+        keys.restoreForStore(backups.storedKeys(store.name()), backups.keys());
         if (!added.writable()) {
             throw new MirachException(
                             ErrorCode.STORE_FAILED,
@@ -124,17 +123,5 @@ final class BackupSetupCommand implements Callable<Integer> {
                 "next: mirach backup schedule VOLUME --to "
                         + store.name()
                         + " --every 1h --keep 7d");
-    }
-
-    private static List<StoredKeyView> storedKeys(BackupClient backups, String store) {
-        try {
-            return backups.storedKeys(store);
-        } catch (MirachException e) {
-            if (e.code() != ErrorCode.UNSUPPORTED_VERSION) {
-                throw e;
-            }
-            // A cluster that is being upgraded; a new site has the newest level.
-            return List.of();
-        }
     }
 }

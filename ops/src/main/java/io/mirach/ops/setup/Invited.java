@@ -44,15 +44,9 @@ record Invited(JoinCheckView view) {
      * @param blank whether it has a blank disk too
      */
     void requireFit(Keyring keyring, List<DiskOwner> kept, List<DiskOwner> added, boolean blank) {
-        if (!added.isEmpty() && view.clusterId().isEmpty()) {
-            throw new MirachException(
-                            ErrorCode.UNSUPPORTED_VERSION,
-                            added.get(0).described()
-                                    + ", and a cluster before 0.6.0 cannot tell whether that is current")
-                    .withRemedy("upgrade the other nodes first, or give a blank disk");
-        }
+
         for (DiskOwner disk : kept) {
-            if (!view.clusterId().orElse(disk.clusterId()).equals(disk.clusterId())) {
+            if (!view.clusterId().orElseThrow().equals(disk.clusterId())) {
                 throw new MirachException(
                                 ErrorCode.WRONG_CLUSTER,
                                 disk.described()

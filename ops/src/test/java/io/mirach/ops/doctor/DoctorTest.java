@@ -134,13 +134,6 @@ class DoctorTest {
     }
 
     @Test
-    void aDiskWithinTheReserveOfOlderReleasesWarnsAgainstADowngrade() {
-        Finding finding = DiskChecks.size(folder, 100 * GIB, 1800 * MIB, true);
-        assertThat(finding.severity()).isEqualTo(Severity.WARN);
-        assertThat(finding.toString()).contains("do not downgrade");
-    }
-
-    @Test
     void checkingDisksLeavesNothingBehind() {
         Doctor.ofDataDirs(List.of(folder, folder.resolve("not/there"))).print(new PrintWriter(out));
 

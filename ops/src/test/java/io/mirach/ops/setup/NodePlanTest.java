@@ -120,19 +120,6 @@ class NodePlanTest {
     }
 
     @Test
-    void aClusterThatCannotJudgeADiskAdoptsNone() {
-        var older =
-                new JoinCheckView(
-                        Grant.ofNode("n2"),
-                        List.of(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty());
-        assertThatThrownBy(() -> setup.plan(CONTACTS, Optional.of(new Invited(older))))
-                .hasMessageContaining("before 0.6.0");
-    }
-
-    @Test
     void theDisksMustBeThoseOfTheTokensNode() throws IOException {
         assertThatThrownBy(() -> setup.plan(CONTACTS, token("n3", Optional.empty())))
                 .hasMessageEndingWith("the token is for node n3");

@@ -17,7 +17,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -71,10 +70,7 @@ public final class AdminCalls {
         return bodies(path, "").map(body -> list(AdminCall.get(path), body, element));
     }
 
-    /**
-     * The same for pages that are records, from a cursor on. A cluster without pages answers with
-     * all.
-     */
+    /** The same for pages that are records, from a cursor on. */
     <T> Stream<T> pages(String path, String after, Class<T> type) {
         return bodies(path, after)
                 .map(
@@ -92,21 +88,10 @@ public final class AdminCalls {
 
     private Stream<String> bodies(String path, String after) {
         return Stream.iterate(
-                        Optional.of(firstPage(path, after)),
+                        Optional.of(answer(AdminCall.get(Routes.page(path, PAGE_LIMIT, after)))),
                         Optional::isPresent,
                         page -> nextPage(page.get()))
                 .map(page -> page.get().body());
-    }
-
-    private Answer firstPage(String path, String after) {
-        try {
-            return answer(AdminCall.get(Routes.page(path, PAGE_LIMIT, after)));
-        } catch (MirachException e) {
-            if (e.code() != ErrorCode.UNSUPPORTED_VERSION) {
-                throw e;
-            }
-            return answer(AdminCall.get(path));
-        }
     }
 
     private Optional<Answer> nextPage(Answer page) {
@@ -153,10 +138,8 @@ public final class AdminCalls {
 
     /**
      * Has the cluster check changes without making them, and fails as the first refused one would.
-     *
-     * @return false if the cluster's level or release is too old to check them
      */
-    public boolean dryRun(List<AdminCall> changes) {
+    public void dryRun(List<AdminCall> changes) {
         for (int from = 0; from < changes.size(); from += DryRunRequest.MAX_CALLS) {
             var some =
                     changes.stream()
@@ -164,26 +147,13 @@ public final class AdminCalls {
                             .limit(DryRunRequest.MAX_CALLS)
                             .map(DryRunRequest.Call::of)
                             .toList();
-            AdminCall call = AdminCall.repeatablePost(Routes.DRY_RUN, new DryRunRequest(some));
-            if (answer(call, Optional.empty(), Answer::lacksDryRuns).lacksDryRuns()) {
-                return false;
-            }
+            call(AdminCall.repeatablePost(Routes.DRY_RUN, new DryRunRequest(some)));
         }
-        return true;
     }
 
-    /** Asks one of the preview routes. Empty if the cluster's release lacks it. */
-    public Optional<SchedulePreview> preview(String path, Object request) {
-        AdminCall call = AdminCall.repeatablePost(path, request);
-        Answer answer = answer(call, Optional.empty(), Answer::lacksDryRuns);
-        return answer.lacksDryRuns()
-                ? Optional.empty()
-                : Optional.of(
-                        parse(
-                                call,
-                                answer.body(),
-                                "SchedulePreview",
-                                Json.mapper().constructType(SchedulePreview.class)));
+    /** Asks one of the preview routes. */
+    public SchedulePreview preview(String path, Object request) {
+        return one(AdminCall.repeatablePost(path, request), SchedulePreview.class);
     }
 
     private Answer answer(AdminCall call) {
@@ -199,11 +169,7 @@ public final class AdminCalls {
     }
 
     private Answer answer(AdminCall call, Optional<Long> ifMatch) {
-        return answer(call, ifMatch, refusal -> false);
-    }
 
-    private Answer answer(
-            AdminCall call, Optional<Long> ifMatch, Predicate<Answer> expectedRefusal) {
         StringJoiner tried = new StringJoiner("; ");
         Optional<MirachException> refusal = Optional.empty();
         for (Iterator<Doors.Door> left = doors.all().iterator(); left.hasNext(); ) {
@@ -222,7 +188,7 @@ public final class AdminCalls {
                 }
                 sent = true;
                 Answer response = send(endpoint, call, ifMatch);
-                if (response.status() / 100 == 2 || expectedRefusal.test(response)) {
+                if (response.status() / 100 == 2) {
                     return response;
                 }
                 MirachException e = failure(endpoint, response);

@@ -2,7 +2,6 @@ package io.mirach.admin;
 
 import io.mirach.model.Project;
 import io.mirach.model.SnapshotName;
-import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
@@ -375,22 +374,13 @@ public final class AdminClient {
 
     /**
      * The same, but fails with CONFLICT if the cluster has other Raft groups by now, as after a
-     * recovery. Clusters below level 6 do not check that.
+     * recovery.
      *
      * @param raftGroups the fingerprint of a map from after the last read
      */
     public SnapshotView recordDigest(SnapshotName name, String digest, String raftGroups) {
-        try {
-            return calls.one(
-                    digestCall(name, digest).with("raft-groups", raftGroups), SnapshotView.class);
-        } catch (MirachException e) {
-            // A released node calls the parameter invalid.
-            if (e.code() != ErrorCode.UNSUPPORTED_VERSION
-                    && e.code() != ErrorCode.INVALID_ARGUMENT) {
-                throw e;
-            }
-            return recordDigest(name, digest);
-        }
+        return calls.one(
+                digestCall(name, digest).with("raft-groups", raftGroups), SnapshotView.class);
     }
 
     private static AdminCall digestCall(SnapshotName name, String digest) {

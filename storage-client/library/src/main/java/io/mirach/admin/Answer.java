@@ -19,19 +19,4 @@ record Answer(int status, Optional<String> link, String body) {
             return Optional.empty();
         }
     }
-
-    /** Whether the route is missing or the level too low, as opposed to a change being refused. */
-    boolean lacksDryRuns() {
-        return error().map(ErrorView::toException)
-                .map(
-                        e ->
-                                switch (e.code()) {
-                                    case INVALID_ARGUMENT -> status == 404;
-                                    case UNSUPPORTED_VERSION ->
-                                            String.valueOf(e.getMessage())
-                                                    .startsWith(DryRunRequest.SUBJECT);
-                                    default -> false;
-                                })
-                .orElse(status == 404);
-    }
 }

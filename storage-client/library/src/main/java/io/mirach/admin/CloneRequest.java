@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param snapshot of the parent; empty: as the parent is now
  * @param sizeBytes no less than the parent's; empty: the same
  * @param labels in place of the parent's tags; without a project, or with {@code default}, it is in
- *     the parent's. This and the following need level 4
+ *     the parent's
  * @param limits those that are to differ from the parent's
  * @param flattenDeep whether the cluster flattens it if it has more than 8 ancestors; may be left
  *     out

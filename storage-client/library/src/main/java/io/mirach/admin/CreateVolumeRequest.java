@@ -23,8 +23,8 @@ import java.util.Optional;
  * @param extentBytes 0, or left out, takes 4 MiB
  * @param options its plain settings
  * @param labels its project and tags; may be left out
- * @param limits on its requests and bytes per second, from level 4 on
- * @param pool where it lies, from level 4 on; else in the pool "default"
+ * @param limits on its requests and bytes per second
+ * @param pool where it lies; else in the pool "default"
  */
 @JsonPropertyOrder({"name", "sizeBytes", "extentBytes", "options"})
 @JsonDeserialize(using = OptionsReader.class)

@@ -32,7 +32,7 @@ public record DfView(StatusView.Capacity totals, long provisionedBytes, List<Row
      * @param capacityBytes of its file system
      * @param usedBytes taken by Mirach's own files
      * @param availableBytes free on its file system
-     * @param usable of its file system; empty from releases below level 5
+     * @param usable of its file system
      */
     public record Row(
             String node,

@@ -19,7 +19,7 @@ import java.util.UUID;
  * @param availableBytes free on its file system
  * @param deviceClass by which pools choose it
  * @param liveBytes what the groups store of which it is a member, as their leaders last told
- * @param usable of its file system; empty unless it is measured, and from releases below level 5
+ * @param usable of its file system; empty unless it is measured
  */
 public record DiskView(
         String node,

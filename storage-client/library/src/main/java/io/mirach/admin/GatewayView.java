@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param volumes the volumes that it holds attached, by name
  * @param httpAddress {@code host:port} where it serves metrics, if it does and is up
  * @param nvmeUris where it serves NVMe/TCP
- * @param canAuthenticateHosts whether its host orders can have secrets, which takes cluster level 5
+ * @param canAuthenticateHosts always true
  */
 public record GatewayView(
         String name,
@@ -40,10 +40,8 @@ public record GatewayView(
         Objects.requireNonNull(state, "state");
         volumes = List.copyOf(volumes);
         ended = List.copyOf(ended);
-        // Nodes of before do not tell.
-        httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
-        nvmeUris = nvmeUris == null ? List.of() : List.copyOf(nvmeUris);
-        canAuthenticateHosts = Objects.requireNonNullElse(canAuthenticateHosts, false);
+
+        nvmeUris = List.copyOf(nvmeUris);
     }
 
     public GatewayView withoutEnded() {

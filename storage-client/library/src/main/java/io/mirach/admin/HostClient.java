@@ -60,7 +60,7 @@ public final class HostClient {
         try {
             return amongOthers(volume, seen -> calls.one(order.asOf(seen), HostOrderView.class));
         } catch (MirachException e) {
-            // Released nodes have no code of its own for a field that they do not know.
+            // Release 0.6.0 has no code of its own for an unknown field.
             if (e.code() == ErrorCode.INVALID_ARGUMENT
                     && String.valueOf(e.getMessage()).contains("'migrate' is unknown")) {
                 throw new MirachException(

@@ -69,10 +69,8 @@ final class KnownIds {
             String tried = volume.map(newNames::get).orElse(name);
             String to = Routes.VOLUMES + "/" + tried + call.path().substring(path.end(1));
             try {
-                return guarded(
-                        new AdminCall(call.method(), to, call.body(), call.isRepeatable()),
-                        last,
-                        sender);
+                return sender.send(
+                        new AdminCall(call.method(), to, call.body(), call.isRepeatable()), last);
             } catch (MirachException e) {
                 if (volume.isEmpty() || !mayBeRenamed(e.code())) {
                     throw e;
@@ -104,18 +102,5 @@ final class KnownIds {
         return code == ErrorCode.PRECONDITION_FAILED
                 || code == ErrorCode.NO_SUCH_VOLUME
                 || code == ErrorCode.NO_SUCH_SNAPSHOT;
-    }
-
-    /** A cluster at level 0 refuses the guard. It renames no volumes either. */
-    private static Answer guarded(AdminCall call, Optional<Long> id, Sender sender) {
-        try {
-            return sender.send(call, id);
-        } catch (MirachException e) {
-            if (e.code() != ErrorCode.UNSUPPORTED_VERSION
-                    || !String.valueOf(e.getMessage()).startsWith(Doors.IF_MATCH)) {
-                throw e;
-            }
-            return sender.send(call, Optional.empty());
-        }
     }
 }

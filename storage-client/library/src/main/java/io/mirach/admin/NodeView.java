@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * @param httpAddress {@code host:port}
  * @param startedAtMs when its process began; milliseconds since 1970
  * @param level the highest that it can work at; empty for 0
- * @param maxReplicas of placement groups, that its memory holds; empty below level 4
+ * @param maxReplicas of placement groups, that its memory holds
  */
 public record NodeView(
         String name,

@@ -53,8 +53,7 @@ public record PgView(
         members = List.copyOf(members);
         Objects.requireNonNull(move, "move");
         Objects.requireNonNull(scrub, "scrub");
-        // Nodes of before do not tell.
-        recovery = Objects.requireNonNullElse(recovery, Optional.empty());
+        Objects.requireNonNull(recovery, "recovery");
     }
 
     /**
@@ -139,8 +138,7 @@ public record PgView(
             Objects.requireNonNull(backfill, "backfill");
             Objects.requireNonNull(lostBecause, "lostBecause");
             Objects.requireNonNull(damage, "damage");
-            // Nodes of before do not tell.
-            unproven = Objects.requireNonNullElse(unproven, Optional.empty());
+            Objects.requireNonNull(unproven, "unproven");
         }
     }
 

@@ -7,9 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Speaks what the API has for the drivers of platforms. It needs a cluster at level 4, and blocks
- * and fails as its {@link AdminClient} does. Lists are filtered here too, since older leaders
- * ignore filters.
+ * Speaks what the API has for the drivers of platforms. It blocks and fails as its {@link
+ * AdminClient} does. Lists are filtered here too, since drivers delete what they find.
  */
 public final class PlatformClient {
     private final AdminCalls calls;

@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * A project, with what it may have and what it has.
  *
- * @param trashBytes what counts against its limit on the trash; empty from releases below level 4
+ * @param trashBytes what counts against its limit on the trash
  * @param bytesInPools the sizes of its volumes, by the pools in which it has any; empty likewise
  */
 public record ProjectView(

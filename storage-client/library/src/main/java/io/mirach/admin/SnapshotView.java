@@ -17,8 +17,8 @@ import java.util.Optional;
  * @param clones the volumes that read from it
  * @param digest of its content, if a backup has worked it out: equal ones are of equal content
  * @param set names all snapshots that were taken at one instant, of several volumes
- * @param digestConfirmed whether the digest was recorded with {@code If-Match}, from level 4 on.
- *     Any other may be that of an earlier snapshot of this name, and a confirmed one replaces it
+ * @param digestConfirmed whether the digest was recorded with {@code If-Match}. Any other may be
+ *     that of an earlier snapshot of this name, and a confirmed one replaces it
  * @param volumeDeleted whether it has outlived its volume
  */
 public record SnapshotView(

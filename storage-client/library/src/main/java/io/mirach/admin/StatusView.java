@@ -17,8 +17,6 @@ import java.util.stream.Stream;
  * @param upgrade empty if the meta leader runs a release of level 0
  * @param security empty if it runs one below level 3
  * @param hosts the orders to offer volumes over NVMe/TCP, by volume
- * @param backups empty below level 4
- * @param levelling empty if the meta leader runs a release below level 4
  */
 public record StatusView(
         Health health,

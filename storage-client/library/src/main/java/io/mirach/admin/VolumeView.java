@@ -34,8 +34,7 @@ import java.util.stream.Stream;
  * @param parent of a clone that depends on one
  * @param hosts the orders to offer it over NVMe/TCP, by host
  * @param pool where it lies
- * @param revision changes whenever an order or attachment comes or goes, and with each rollback;
- *     empty below level 4
+ * @param revision changes whenever an order or attachment comes or goes, and with each rollback
  * @param reservations empty unless an NVMe host is registered
  */
 @JsonDeserialize(using = OptionsReader.class)

@@ -15,10 +15,8 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.GatewayRun;
 import io.mirach.protocol.cluster.MapScope;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -44,29 +42,6 @@ public interface MirachClient extends AutoCloseable {
      * @param also volumes that the result has beside those of {@link #image}
      */
     CompletableFuture<ClusterImage> newestImage(MapScope also);
-
-    /**
-     * As {@link #newestImage(MapScope)}, with all volumes that exist and that the caller may see.
-     *
-     * @deprecated it asks for one page of volumes after the other; name those that you need
-     */
-    @Deprecated
-    default CompletableFuture<ClusterImage> newestImage() {
-        return withPagesAfter("", new HashSet<>());
-    }
-
-    private CompletableFuture<ClusterImage> withPagesAfter(String name, Set<VolumeId> found) {
-        return newestImage(MapScope.ofPage(name))
-                .thenCompose(
-                        image -> {
-                            List<Volume> page = MapScope.page(image, name);
-                            page.forEach(volume -> found.add(volume.id()));
-                            // The pages are of different versions, and the result must be of one.
-                            return page.size() < MapScope.PAGE_VOLUMES
-                                    ? newestImage(MapScope.ofIds(found))
-                                    : withPagesAfter(page.get(page.size() - 1).name(), found);
-                        });
-    }
 
     /**
      * As {@link #newestImage(MapScope)}, but without need of a meta leader. If none answers soon,

@@ -10,8 +10,6 @@ import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -135,15 +133,6 @@ final class AccessCommands {
                                                             && each.name().equals(name))
                             .map(AccessView::id)
                             .toList();
-        }
-
-        @Override
-        protected void checkForOldCluster(AdminClient client) {
-            if (ids(client).isEmpty()) {
-                throw new MirachException(
-                        ErrorCode.NO_SUCH_ACCESS,
-                        word() + " '" + name + "' has no key, token or code");
-            }
         }
 
         @Override

@@ -110,11 +110,6 @@ final class ClosingCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            new AccessClient(client).authority();
-        }
-
-        @Override
         protected String check(AdminClient client) {
             return "open the cluster to whoever reaches a port";
         }

@@ -36,11 +36,7 @@ import picocli.CommandLine.Option;
         })
 final class ConsoleCommand extends ReadCommand<ConsoleCommand.Link> {
     private static final Set<ErrorCode> OF_ONE_NODE =
-            Set.of(
-                    ErrorCode.UNREACHABLE,
-                    ErrorCode.NOT_READY,
-                    ErrorCode.SHUTTING_DOWN,
-                    ErrorCode.UNSUPPORTED_VERSION);
+            Set.of(ErrorCode.UNREACHABLE, ErrorCode.NOT_READY, ErrorCode.SHUTTING_DOWN);
 
     private static final Duration ROOT_SESSION = Duration.ofHours(1);
 
@@ -86,7 +82,7 @@ final class ConsoleCommand extends ReadCommand<ConsoleCommand.Link> {
     private Link linkAt(AdminClient client, HttpEndpoint node) {
         AccessClient access = new AccessClient(client.at(node));
         URI root = client.credentials().uri(node, "/");
-        SessionView caller = callerAt(access, node);
+        SessionView caller = access.session();
         if (caller.role() == Role.ANYONE) {
             return linkTo(root, "");
         }
@@ -97,21 +93,6 @@ final class ConsoleCommand extends ReadCommand<ConsoleCommand.Link> {
                         + (api.choice().isSocket() ? ", for one hour" : "")
                         + ". It works once, and for a minute.");
         return link;
-    }
-
-    private static SessionView callerAt(AccessClient access, HttpEndpoint node) {
-        try {
-            return access.session();
-        } catch (MirachException e) {
-            // So a node refuses a path without a route.
-            throw e.code() == ErrorCode.INVALID_ARGUMENT
-                    ? new MirachException(
-                                    ErrorCode.UNSUPPORTED_VERSION,
-                                    "the release on " + node + " has no console",
-                                    e)
-                            .withRemedy("upgrade the nodes: see docs/upgrade.md")
-                    : e;
-        }
     }
 
     private Link linkTo(URI node, String fragment) {

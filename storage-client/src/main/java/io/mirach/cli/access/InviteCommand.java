@@ -39,11 +39,6 @@ abstract class InviteCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        new AccessClient(client).all();
-    }
-
-    @Override
     protected final String check(AdminClient client) {
         return "make a code for " + grant().role().word() + " " + grant().name();
     }

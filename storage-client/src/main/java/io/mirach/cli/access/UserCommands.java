@@ -135,11 +135,6 @@ final class UserCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            new AccessClient(client).all();
-        }
-
-        @Override
         protected String check(AdminClient client) {
             return "make a token for " + holder.request().role().word() + " " + holder.name;
         }

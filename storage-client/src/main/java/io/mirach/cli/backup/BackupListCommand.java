@@ -177,7 +177,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
         return shown(rows, BackupListCommand::printBackups);
     }
 
-    static MirachException notFound(Source meant, List<StoredChainView> chains) {
+    private static MirachException notFound(Source meant, List<StoredChainView> chains) {
         return new MirachException(
                         ErrorCode.NO_SUCH_BACKUP,
                         "found no backup of "

@@ -10,16 +10,13 @@ import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.RestoreView;
-import io.mirach.admin.backup.StoredChainView;
 import io.mirach.admin.backup.work.Chosen;
-import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.Moment;
 import io.mirach.cli.PoolName;
 import io.mirach.cli.Wording;
-import io.mirach.model.Volume;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupPolicy;
@@ -322,31 +319,6 @@ final class BackupRestoreCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient admin) {
-        pool.ifPresent(new PoolClient(admin)::one);
-        BackupClient client = new BackupClient(admin);
-        if (all) {
-            return;
-        }
-        Source meant = source();
-        if (client.chains().stream().noneMatch(meant::means)) {
-            List<StoredChainView> stored = client.storedChains(store());
-            if (stored.stream().noneMatch(meant::means)) {
-                throw BackupListCommand.notFound(meant, stored);
-            }
-        }
-        String target = name.orElse(meant.name());
-        if (admin.volumes().stream()
-                .anyMatch(
-                        volume ->
-                                volume.name().equals(target)
-                                        && volume.state() != Volume.State.DELETING)) {
-            throw new MirachException(
-                    ErrorCode.VOLUME_EXISTS, "there is a volume '" + target + "' already");
-        }
-    }
-
-    @Override
     protected List<AdminCall> changes(AdminClient client) {
         if (!all) {
             return requests();
@@ -368,13 +340,14 @@ final class BackupRestoreCommand extends ChangeCommand {
                     (volume, choice) -> progress().tell(volume + ": " + BackupWording.of(choice)));
             return "restore from " + store() + ": " + String.join(", ", planned.choices.keySet());
         }
-        Optional<ChoiceView> choice =
+        ChoiceView choice =
                 new BackupClient(admin).choice(store(), source().name(), atMs, number, false);
-        choice.ifPresent(this::warn);
+        warn(choice);
         return "restore "
                 + source()
                 + name.map(its -> " as volume " + its).orElse("")
-                + choice.map(its -> ": " + BackupWording.of(its)).orElse("");
+                + ": "
+                + BackupWording.of(choice);
     }
 
     @Override

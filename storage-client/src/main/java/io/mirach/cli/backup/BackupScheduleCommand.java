@@ -115,7 +115,7 @@ final class BackupScheduleCommand extends RetentionCommand {
     }
 
     @Override
-    protected List<Optional<SchedulePreview>> previews(AdminClient client) {
+    protected List<SchedulePreview> previews(AdminClient client) {
         return bodies(target(client)).stream()
                 .map(body -> client.calls().preview(BackupPaths.SCHEDULE_PREVIEW, body))
                 .toList();
@@ -199,14 +199,6 @@ final class BackupScheduleCommand extends RetentionCommand {
                 + body.store()
                 + ": "
                 + BackupWording.of(body.rules());
-    }
-
-    @Override
-    protected void checkForOldCluster(AdminClient client) {
-        if (!off) {
-            volumes.forEach(client::volume);
-            StoreCommands.named(new BackupClient(client), target(client));
-        }
     }
 
     @Override

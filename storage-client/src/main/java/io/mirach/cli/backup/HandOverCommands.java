@@ -170,11 +170,6 @@ final class HandOverCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            Source.parse(volume).scheduled(new BackupClient(client).chains());
-        }
-
-        @Override
         protected String check(AdminClient client) {
             Set<String> volumes = new TreeSet<>(Set.of(volume));
             new BackupClient(client)

@@ -153,7 +153,7 @@ final class PolicyCommands {
         }
 
         @Override
-        protected List<Optional<SchedulePreview>> previews(AdminClient client) {
+        protected List<SchedulePreview> previews(AdminClient client) {
             return List.of(client.calls().preview(BackupPaths.POLICY_PREVIEW, body(client)));
         }
 

@@ -3,14 +3,11 @@ package io.mirach.cli.backup;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.backup.BackupClient;
-import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StoredChainView;
-import io.mirach.admin.backup.work.Candidate;
 import io.mirach.cli.Wording;
 import io.mirach.model.Volume;
-import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.ChainRecord;
 import io.mirach.protocol.ErrorCode;
@@ -308,44 +305,7 @@ final class RestorePlan {
         StoredChainView first = own.get(0);
         boolean byId = own.size() == 1 && first.record().isEmpty() && first.problem().isEmpty();
         return client.choice(
-                        store, byId ? first.id().toString() : name, atMs, Optional.empty(), false)
-                .orElseGet(() -> fromListing(name, own, untilMs));
-    }
-
-    /** Releases below level 5 tell no choice in advance. */
-    private ChoiceView fromListing(String name, List<StoredChainView> own, long timeMs) {
-        List<Candidate> all =
-                own.stream()
-                        .map(
-                                chain -> {
-                                    Backup newest = chain.newest().orElseThrow();
-                                    return new Candidate(
-                                            chain.id(),
-                                            name,
-                                            newest.volume().labels().project(),
-                                            newest.terms(),
-                                            newest.takenAtMs(),
-                                            chain.record());
-                                })
-                        .toList();
-        for (Candidate chain : Candidate.choose(name, timeMs, all)) {
-            // A damaged manifest has the time 0, so its restore is tried, and fails.
-            Optional<BackupView> last =
-                    client.storedBackups(store, chain.chain()).stream()
-                            .takeWhile(each -> each.takenAtMs() <= timeMs)
-                            .reduce((older, newer) -> newer);
-            if (last.isPresent()) {
-                return new ChoiceView(
-                        new BackupId(chain.chain(), last.get().number()),
-                        last.get().takenAtMs(),
-                        name,
-                        Optional.empty(),
-                        own.get(all.indexOf(chain)).newest().orElseThrow().others(),
-                        true,
-                        chain.warnings(all));
-            }
-        }
-        throw Candidate.notFound("the store has no backup of '" + name + "' from that time", all);
+                store, byId ? first.id().toString() : name, atMs, Optional.empty(), false);
     }
 
     private static ChoiceView requireComplete(ChoiceView choice) {
@@ -404,13 +364,8 @@ final class RestorePlan {
     private ChoiceView at(String name, ChoiceView newer, long timeMs) {
         UUID chain = newer.backup().chain();
         ChoiceView older =
-                client.choice(store, chain.toString(), Optional.of(timeMs), Optional.empty(), false)
-                        .orElseGet(
-                                () ->
-                                        fromListing(
-                                                name,
-                                                Stream.ofNullable(chains.get(chain)).toList(),
-                                                timeMs));
+                client.choice(
+                        store, chain.toString(), Optional.of(timeMs), Optional.empty(), false);
         if (older.takenAtMs() != timeMs) {
             throw incomplete("it has no backup of " + Wording.moment(timeMs));
         }

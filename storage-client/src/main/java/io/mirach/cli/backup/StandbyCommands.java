@@ -10,7 +10,6 @@ import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
-import io.mirach.admin.backup.StoredChainView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.PoolName;
 import io.mirach.cli.ReadCommand;
@@ -216,17 +215,8 @@ final class StandbyCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            Source meant = Source.parse(source);
-            List<StoredChainView> stored = new BackupClient(client).storedChains(body().store());
-            if (stored.stream().noneMatch(meant::means)) {
-                throw BackupListCommand.notFound(meant, stored);
-            }
-        }
-
-        @Override
         protected String check(AdminClient client) {
-            Optional<ChoiceView> choice =
+            ChoiceView choice =
                     new BackupClient(client)
                             .choice(
                                     body().store(),
@@ -234,11 +224,12 @@ final class StandbyCommands {
                                     Optional.empty(),
                                     Optional.empty(),
                                     failBack);
-            choice.ifPresent(its -> BackupWording.warn(its, spec.commandLine().getErr()));
+            BackupWording.warn(choice, spec.commandLine().getErr());
             return "follow "
                     + source
                     + (failBack ? " with the volumes that are here" : " with new volumes")
-                    + choice.map(its -> ", starting with " + BackupWording.of(its)).orElse("");
+                    + ", starting with "
+                    + BackupWording.of(choice);
         }
 
         @Override

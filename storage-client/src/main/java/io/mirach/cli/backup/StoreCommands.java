@@ -74,11 +74,6 @@ final class StoreCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            new BackupClient(client).stores();
-        }
-
-        @Override
         protected String check(AdminClient client) {
             return "have a worker try " + address + ", and add it as " + name;
         }

@@ -79,11 +79,6 @@ final class ClusterUpgradeCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        look(client).requireReady();
-    }
-
-    @Override
     protected String check(AdminClient client) {
         UpgradeView view = look(client);
 

@@ -58,7 +58,7 @@ public final class DfCommand extends ReadCommand<DfView> {
                     size(row.usable(), UsableSpace::totalBytes),
                     size(row.usable(), UsableSpace::liveBytes),
                     size(row.usable(), UsableSpace::freeBytes),
-                    percentFull(row.usable(), row.capacityBytes(), row.availableBytes()),
+                    percentFull(row.usable()),
                     switch (row.fill()) {
                         case OK -> isDown(row) ? "DOWN" : "ok";
                         case NEAR_FULL -> "NEAR FULL";
@@ -75,7 +75,7 @@ public final class DfCommand extends ReadCommand<DfView> {
                 size(totals.usable(), UsableSpace::totalBytes),
                 size(totals.usable(), UsableSpace::liveBytes),
                 size(totals.usable(), UsableSpace::freeBytes),
-                percentFull(totals.usable(), totals.totalBytes(), totals.availableBytes()),
+                percentFull(totals.usable()),
                 "");
         table.print(out, "");
         out.println();
@@ -106,15 +106,9 @@ public final class DfCommand extends ReadCommand<DfView> {
         return usable.map(bytes).map(ByteSize::format).orElse("");
     }
 
-    private static String percentFull(
-            Optional<UsableSpace> usable, long capacityBytes, long availableBytes) {
-        if (usable.isPresent()) {
-            long total = usable.get().totalBytes();
-            return total == 0 ? "" : Math.round(100.0 * usable.get().liveBytes() / total) + "%";
-        }
-        // The meta leader runs an earlier release.
-        return capacityBytes == 0
-                ? ""
-                : Math.round(100.0 * (capacityBytes - availableBytes) / capacityBytes) + "%";
+    private static String percentFull(Optional<UsableSpace> usable) {
+        return usable.filter(space -> space.totalBytes() > 0)
+                .map(space -> Math.round(100.0 * space.liveBytes() / space.totalBytes()) + "%")
+                .orElse("");
     }
 }

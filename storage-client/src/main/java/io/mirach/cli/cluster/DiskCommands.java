@@ -153,11 +153,6 @@ public final class DiskCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            NodeCommands.find(client, node);
-        }
-
-        @Override
         protected String check(AdminClient client) {
             return localPlan(client)
                     .map(plan -> plan.described() + ", and add it to node " + node)
@@ -190,13 +185,11 @@ public final class DiskCommands {
         /** Nothing is formatted for a request that the cluster would refuse anyway. */
         private void requireAllowed(AdminClient client, Path dataDir) {
             try {
-                if (!client.calls()
+                client.calls()
                         .dryRun(
                                 List.of(
                                         ClusterCalls.addDisk(
-                                                node, new AddDiskRequest(dataDir.toString()))))) {
-                    checkForOldCluster(client);
-                }
+                                                node, new AddDiskRequest(dataDir.toString()))));
             } catch (MirachException e) {
                 // The node cannot find or read the directory before it is prepared.
                 if (e.code() != ErrorCode.INVALID_ARGUMENT
@@ -378,11 +371,6 @@ public final class DiskCommands {
         @Override
         AdminCall request(UUID id) {
             return ClusterCalls.removeDisk(node, id);
-        }
-
-        @Override
-        protected void checkForOldCluster(AdminClient client) {
-            find(client, node, disk).requireEmpty();
         }
 
         @Override

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
 import io.mirach.cli.HostPaths;
@@ -38,7 +39,7 @@ public final class GatewayCommands {
 
         @Override
         protected Shown fetch(AdminClient client) {
-            return new Shown(client.gateways(), HostPaths.fetch(client));
+            return new Shown(client.gateways(), new HostClient(client).all());
         }
 
         @Override

@@ -130,45 +130,6 @@ final class GatewayRemoveCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        if (isUnannounced(client)) {
-            return;
-        }
-        Known known = look(client);
-        if (!force && !known.hosts().isEmpty()) {
-            HostOrderView order = known.hosts().get(0);
-            throw new MirachException(
-                            ErrorCode.VOLUME_IN_USE,
-                            "gateway '"
-                                    + name
-                                    + "' serves "
-                                    + order.volume()
-                                    + " to host "
-                                    + order.host())
-                    .withRemedy(
-                            "unmap it there; or add --force, which takes this path from the host");
-        }
-        if (!force && !known.gateway().volumes().isEmpty()) {
-            throw new MirachException(
-                            ErrorCode.VOLUME_IN_USE,
-                            "gateway '"
-                                    + name
-                                    + "' holds "
-                                    + String.join(", ", known.gateway().volumes()))
-                    .withRemedy(
-                            "mirach detach "
-                                    + known.gateway().volumes().get(0)
-                                    + " --gateway "
-                                    + name
-                                    + "; or add --force, which takes them from it");
-        }
-        if (!force && known.isUp()) {
-            throw new MirachException(ErrorCode.CONFLICT, "gateway '" + name + "' is up")
-                    .withRemedy("stop it first");
-        }
-    }
-
-    @Override
     protected List<AdminCall> changes(AdminClient client) {
         if (!isUnannounced(client)) {
             look(client);

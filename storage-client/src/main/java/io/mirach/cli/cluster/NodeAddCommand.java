@@ -56,12 +56,6 @@ final class NodeAddCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        client.at(HttpEndpoint.parse(address)).node();
-        client.nodes();
-    }
-
-    @Override
     protected String check(AdminClient client) {
         try {
             NodeView node = client.at(HttpEndpoint.parse(address)).node();

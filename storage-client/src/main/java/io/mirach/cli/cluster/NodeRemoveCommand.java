@@ -3,10 +3,7 @@ package io.mirach.cli.cluster;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ClusterCalls;
-import io.mirach.admin.NodeSummary;
 import io.mirach.cli.ChangeCommand;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -29,17 +26,6 @@ final class NodeRemoveCommand extends ChangeCommand {
     @Override
     protected List<AdminCall> requests() {
         return List.of(ClusterCalls.removeNode(node));
-    }
-
-    @Override
-    protected void checkForOldCluster(AdminClient client) {
-        NodeSummary found = NodeCommands.find(client, node);
-        if (found.replicas() > 0) {
-            throw new MirachException(
-                            ErrorCode.CONFLICT,
-                            "node '" + node + "' holds " + Plural.of(found.replicas(), "replica"))
-                    .withRemedy("mirach node drain " + node);
-        }
     }
 
     @Override

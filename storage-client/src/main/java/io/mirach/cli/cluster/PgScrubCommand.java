@@ -53,15 +53,6 @@ final class PgScrubCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        List<PgView> groups = groups(client);
-        if (groups.isEmpty()) {
-            throw new MirachException(ErrorCode.NO_SUCH_PLACEMENT_GROUP, "there is no " + group)
-                    .withRemedy("mirach pg ls");
-        }
-    }
-
-    @Override
     protected String check(AdminClient client) {
         List<PgView> groups = groups(client);
         return "scrub "

@@ -3,9 +3,7 @@ package io.mirach.cli.host;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.UpgradeView;
 import io.mirach.config.HostName;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.NvmeAddress;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -22,16 +20,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /** A gateway, and the address by which this host reaches it. */
-record GatewayChoice(String gateway, NvmeAddress address, boolean canAuthenticate) {
+record GatewayChoice(String gateway, NvmeAddress address) {
     /**
      * @param names none for the gateway on this host, else the only one that serves NVMe/TCP
      */
     static List<GatewayChoice> of(AdminClient client, List<String> names) {
         List<GatewayView> all = client.gateways();
         List<GatewayView> serving = all.stream().filter(g -> !g.nvmeUris().isEmpty()).toList();
-        if (serving.isEmpty()) {
-            requireLevel(client);
-        }
+
         return names.isEmpty()
                 ? List.of(of(only(serving)))
                 : names.stream().map(name -> of(named(all, name))).toList();
@@ -44,8 +40,8 @@ record GatewayChoice(String gateway, NvmeAddress address, boolean canAuthenticat
     static List<GatewayChoice> inNetworksOf(HostOrderView order, List<GatewayChoice> chosen) {
         List<GatewayChoice> all = new ArrayList<>(chosen);
         for (GatewayChoice first : chosen) {
-            // A gateway too old to authenticate ends one controller when the next connects.
-            if (first.address.plain() && first.canAuthenticate) {
+
+            if (first.address.plain()) {
                 Set<String> unused = new HashSet<>(order.addresses());
                 first.ownAddress().ifPresent(unused::remove);
                 for (GatewayChoice other : first.alternativesIn(order)) {
@@ -62,29 +58,8 @@ record GatewayChoice(String gateway, NvmeAddress address, boolean canAuthenticat
         return order.paths().stream()
                 .filter(path -> path.gateway().equals(gateway))
                 .flatMap(path -> path.nvmeUris().stream())
-                .map(uri -> new GatewayChoice(gateway, NvmeAddress.parse(uri), canAuthenticate))
+                .map(uri -> new GatewayChoice(gateway, NvmeAddress.parse(uri)))
                 .toList();
-    }
-
-    /** Below it, the cluster does not keep where gateways serve NVMe/TCP. */
-    private static void requireLevel(AdminClient client) {
-        int level;
-        try {
-            level = client.status().upgrade().map(UpgradeView::level).orElse(0);
-        } catch (MirachException e) {
-            if (e.code() == ErrorCode.FORBIDDEN) {
-                return;
-            }
-            throw e;
-        }
-        if (level < ClusterLevel.HOST_ORDERS) {
-            throw new MirachException(
-                            ErrorCode.UNSUPPORTED_VERSION,
-                            "NVMe/TCP needs a cluster at level %s, and this one is at level %s"
-                                    .formatted(ClusterLevel.HOST_ORDERS, level))
-                    .withRemedy(
-                            "once all nodes and gateways run this release: mirach cluster upgrade");
-        }
     }
 
     private static GatewayView named(List<GatewayView> all, String name) {
@@ -133,12 +108,7 @@ record GatewayChoice(String gateway, NvmeAddress address, boolean canAuthenticat
         boolean here = isHere(gateway);
         Optional<GatewayChoice> best =
                 gateway.nvmeUris().stream()
-                        .map(
-                                uri ->
-                                        new GatewayChoice(
-                                                gateway.name(),
-                                                NvmeAddress.parse(uri),
-                                                gateway.canAuthenticateHosts()))
+                        .map(uri -> new GatewayChoice(gateway.name(), NvmeAddress.parse(uri)))
                         .filter(choice -> here || choice.address().plain())
                         .min(
                                 Comparator.comparing((GatewayChoice c) -> c.address().plain())

@@ -288,16 +288,6 @@ final class MapCommand extends DiskCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        String others = inTheWay(source(client, HostIdentity.proposed(machine).nqn()));
-        if (!others.isEmpty() && !force) {
-            throw new MirachException(
-                            ErrorCode.VOLUME_IN_USE, "volume " + name + " is held by " + others)
-                    .withRemedy("see 'mirach attachment ls', or add --force");
-        }
-    }
-
-    @Override
     protected String check(AdminClient client) {
         String host = HostIdentity.proposed(machine).nqn();
         Source source = source(client, host);
@@ -366,7 +356,6 @@ final class MapCommand extends DiskCommand {
                         kernel,
                         before,
                         staying.isPresent(),
-                        paths,
                         kept.has(namespace),
                         noAuthentication,
                         () -> StoredSecrets.of(machine, cluster, volume.labels().project(), host));

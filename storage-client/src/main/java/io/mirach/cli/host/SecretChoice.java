@@ -3,11 +3,9 @@ package io.mirach.cli.host;
 import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.HostOrderView;
 import io.mirach.host.NvmeHost;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.HostSecrets;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -29,7 +27,6 @@ record SecretChoice(Optional<HostSecrets> secrets, String whyNone) {
             NvmeHost kernel,
             Optional<HostOrderView> before,
             boolean stays,
-            List<GatewayChoice> paths,
             boolean kept,
             boolean declined,
             Supplier<HostSecrets> stored) {
@@ -43,8 +40,7 @@ record SecretChoice(Optional<HostSecrets> secrets, String whyNone) {
             whyNone = "--no-authentication was given";
         } else if (!kernel.canAuthenticate()) {
             whyNone = "this kernel lacks DH-HMAC-CHAP";
-        } else if (!paths.stream().allMatch(GatewayChoice::canAuthenticate)) {
-            whyNone = "the cluster is below level " + ClusterLevel.HOST_SECRETS;
+
         } else if (connected.isEmpty() && (required || staying.isEmpty() || !kept)) {
             return new SecretChoice(Optional.of(stored.get()), "");
         } else {

@@ -13,12 +13,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /** What nodes or gateways did between one look and the next. Confined to one thread; blocks. */
 final class NodeLoads {
-    /** Releases that do not count volumes on nodes do not have it. */
-    private static final String NEWEST_METRIC = "mirach_stage_duration_seconds";
 
     /**
      * One that could not be counted in.
@@ -42,19 +39,16 @@ final class NodeLoads {
     }
 
     private final Census census;
-    private final Predicate<MetricsPage> countsVolumes;
+
     private final CliClock clock;
     private final MetricsClient metrics;
     private final Map<String, Earlier> earlier = new HashMap<>();
 
-    private NodeLoads(
-            Credentials credentials,
-            Census census,
-            Predicate<MetricsPage> countsVolumes,
-            CliClock clock) {
+    private NodeLoads(Credentials credentials, Census census, CliClock clock) {
+
         this.metrics = new MetricsClient(credentials);
         this.census = census;
-        this.countsVolumes = countsVolumes;
+
         this.clock = clock;
     }
 
@@ -63,9 +57,6 @@ final class NodeLoads {
         return new NodeLoads(
                 client.credentials(),
                 (addresses, missing) -> nodes(client, addresses, missing),
-                page ->
-                        page.histograms().keySet().stream()
-                                .anyMatch(series -> series.name().equals(NEWEST_METRIC)),
                 clock);
     }
 
@@ -90,8 +81,6 @@ final class NodeLoads {
                     gateways(volume, client, known, missing);
                     addresses.putAll(known);
                 },
-                // One that tells its address does; a volume is shown once it is used.
-                page -> true,
                 clock);
     }
 
@@ -126,9 +115,7 @@ final class NodeLoads {
                     Earlier before = earlier.remove(node);
                     if (!answer.failure().isEmpty()) {
                         missing.add(new Missing(node, answer.failure()));
-                    } else if (!countsVolumes.test(answer.page())) {
-                        missing.add(
-                                new Missing(node, "runs a release that does not count volumes"));
+
                     } else {
                         earlier.put(node, new Earlier(answer.page(), now));
                         if (before == null) {

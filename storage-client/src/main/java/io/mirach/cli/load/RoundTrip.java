@@ -17,7 +17,7 @@ import java.util.Map;
 record RoundTrip(String gateway, String node, long pings, double meanMs) {
     private static final String STAGE = "mirach_stage_duration_seconds";
 
-    /** The slowest first. Gateways of a release without this timer add none. */
+    /** The slowest first. */
     static List<RoundTrip> of(List<NodeLoad> gateways) {
         List<RoundTrip> trips = new ArrayList<>();
         for (NodeLoad gateway : gateways) {

@@ -2,6 +2,7 @@ package io.mirach.cli.load;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderView;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.ExitCode;
@@ -153,7 +154,7 @@ public final class TopCommand implements Callable<Integer> {
         List<VolumeLoad> all = VolumeLoad.of(look.nodes());
         List<VolumeLoad> shown = all.stream().sorted(sort.order()).limit(count).toList();
         Set<String> names = shown.stream().map(VolumeLoad::volume).collect(Collectors.toSet());
-        List<HostOrderView> hosts = shown.isEmpty() ? List.of() : HostPaths.fetch(client);
+        List<HostOrderView> hosts = shown.isEmpty() ? List.of() : new HostClient(client).all();
         return new Top(
                 all.stream().mapToDouble(VolumeLoad::iops).sum(),
                 all.stream().mapToDouble(VolumeLoad::bytesPerSecond).sum(),

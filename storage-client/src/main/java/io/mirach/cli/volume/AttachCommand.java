@@ -20,7 +20,6 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
 import io.mirach.model.NbdUri;
 import io.mirach.model.VolumeKey;
-import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -58,7 +57,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class AttachCommand extends ChangeCommand {
 
-    // Only a meta leader of 0.6.0 or older ends a migration by time. It accepts no more than this.
+    // Only a meta leader of 0.6.0 ends a migration by time. It accepts no more than this.
     private static final long WINDOW_MS = 3_600_000;
 
     @Parameters(paramLabel = "VOLUME", description = "The volume's name.")
@@ -194,23 +193,6 @@ public final class AttachCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        VolumeView volume = client.volume(VolumeCommands.checkedName(name));
-        String chosen = chosenGateway(client.gateways()).name();
-        List<HostOrderView> hosts = hostsInTheWay(volume);
-        if (!force) {
-            MappedHosts.requireNone(hosts);
-        }
-        List<String> inTheWay = inTheWay(volume, chosen);
-        if (!inTheWay.isEmpty() && !force && !migrate) {
-            throw new MirachException(
-                            ErrorCode.VOLUME_IN_USE,
-                            "volume " + name + " is held by gateway " + String.join(", ", inTheWay))
-                    .withRemedy("mirach detach " + name + ", or add --force");
-        }
-    }
-
-    @Override
     protected String check(AdminClient client) {
         VolumeView volume = client.volume(name);
         String chosen = gateway.orElseGet(() -> likelyGateways(client.gateways()));
@@ -237,33 +219,6 @@ public final class AttachCommand extends ChangeCommand {
         List<GatewayView> up = all.stream().filter(g -> g.state() == GatewayView.State.UP).toList();
         return (up.isEmpty() ? all : up)
                 .stream().map(GatewayView::name).collect(Collectors.joining(" or "));
-    }
-
-    private GatewayView chosenGateway(List<GatewayView> gateways) {
-        List<GatewayView> candidates =
-                gateways.stream()
-                        .filter(g -> gateway.isEmpty() || g.name().equals(gateway.get()))
-                        .toList();
-        if (candidates.isEmpty()) {
-            throw new MirachException(
-                    ErrorCode.NO_SUCH_GATEWAY,
-                    gateway.map(g -> "there is no gateway '" + g + "'")
-                            .orElse("there is no gateway"));
-        }
-        if (candidates.size() == 1) {
-            return candidates.get(0);
-        }
-        List<GatewayView> up =
-                candidates.stream().filter(g -> g.state() == GatewayView.State.UP).toList();
-        if (up.size() != 1) {
-            throw new MirachException(
-                            ErrorCode.INVALID_ARGUMENT,
-                            up.isEmpty()
-                                    ? "none of the " + candidates.size() + " gateways is up"
-                                    : "there are " + up.size() + " gateways")
-                    .withRemedy("choose one with --gateway NAME; 'mirach gateway ls' has them");
-        }
-        return up.get(0);
     }
 
     @Override

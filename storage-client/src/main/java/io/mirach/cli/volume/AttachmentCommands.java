@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.AttachmentView;
+import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
 import io.mirach.cli.HostPaths;
@@ -43,7 +44,7 @@ public final class AttachmentCommands {
 
         @Override
         protected Shown fetch(AdminClient client) {
-            return new Shown(client.attachments(), HostPaths.fetch(client));
+            return new Shown(client.attachments(), new HostClient(client).all());
         }
 
         @Override

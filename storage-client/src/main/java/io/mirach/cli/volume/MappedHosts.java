@@ -1,27 +1,12 @@
 package io.mirach.cli.volume;
 
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.VolumeView;
 import io.mirach.model.ShellWord;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.util.List;
 
 /** What commands say when host orders are in their way. */
 final class MappedHosts {
     private MappedHosts() {}
-
-    static void requireNone(VolumeView volume) {
-        requireNone(volume.hosts());
-    }
-
-    /** Fails with VOLUME_IN_USE, as the cluster would. */
-    static void requireNone(List<HostOrderView> orders) {
-        if (!orders.isEmpty()) {
-            throw new MirachException(ErrorCode.VOLUME_IN_USE, finding(orders))
-                    .withRemedy(remedy(orders.get(0)));
-        }
-    }
 
     /**
      * @param orders of one volume; at least one

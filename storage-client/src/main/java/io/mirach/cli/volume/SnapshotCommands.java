@@ -123,19 +123,6 @@ public final class SnapshotCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            List<SnapshotName> snapshots = snapshots();
-            for (SnapshotName snapshot : snapshots) {
-                if (client.snapshots(snapshot.volume()).stream()
-                        .anyMatch(s -> s.name().equals(snapshot.name()))) {
-                    throw new MirachException(
-                            ErrorCode.SNAPSHOT_EXISTS,
-                            "there is a snapshot '" + snapshot + "' already");
-                }
-            }
-        }
-
-        @Override
         protected String check(AdminClient client) {
             return "take snapshot "
                     + String.join(", ", names)
@@ -296,27 +283,6 @@ public final class SnapshotCommands {
             return snapshots().stream()
                     .map(name -> VolumeAdminCalls.deleteSnapshot(name, deferred))
                     .toList();
-        }
-
-        @Override
-        protected void checkForOldCluster(AdminClient client) {
-            for (SnapshotName name : snapshots()) {
-                SnapshotView snapshot = client.snapshot(name);
-                if (!deferred && !snapshot.clones().isEmpty()) {
-                    throw new MirachException(
-                                    ErrorCode.HAS_CLONES,
-                                    "these clones read from "
-                                            + name
-                                            + ": "
-                                            + String.join(", ", snapshot.clones()))
-                            .withRemedy("mirach volume flatten " + snapshot.clones().get(0));
-                }
-                long now = MirachCommand.contextOf(spec).clock().currentTimeMs();
-                if (snapshot.protection().holds(now)) {
-                    throw new MirachException(
-                            ErrorCode.SNAPSHOT_PROTECTED, "snapshot " + name + " is protected");
-                }
-            }
         }
 
         @Override

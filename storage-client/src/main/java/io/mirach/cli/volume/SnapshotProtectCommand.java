@@ -6,7 +6,6 @@ import io.mirach.admin.ProtectSnapshotRequest;
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.cli.ChangeCommand;
-import io.mirach.cli.MirachCommand;
 import io.mirach.cli.Moment;
 import io.mirach.cli.TimeSpan;
 import io.mirach.cli.Wording;
@@ -14,7 +13,6 @@ import io.mirach.model.SnapshotName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -79,30 +77,6 @@ final class SnapshotProtectCommand extends ChangeCommand {
     @Override
     protected List<AdminCall> requests() {
         return List.of(VolumeAdminCalls.protectSnapshot(SnapshotCommands.parsed(name), body()));
-    }
-
-    @Override
-    protected void checkForOldCluster(AdminClient client) {
-        SnapshotName snapshot = SnapshotCommands.parsed(name);
-        SnapshotView view = client.snapshot(snapshot);
-        long now = MirachCommand.contextOf(spec).clock().currentTimeMs();
-        ProtectSnapshotRequest body = body();
-        long lockedUntilMs = view.protection().lockedUntilMs();
-        boolean earlier =
-                off
-                        || body.untilMs()
-                                .or(() -> body.forMs().map(ms -> now + ms))
-                                .filter(ms -> ms < lockedUntilMs)
-                                .isPresent();
-        if (view.protection().isLocked(now) && earlier) {
-            throw new MirachException(
-                            ErrorCode.SNAPSHOT_PROTECTED,
-                            "snapshot "
-                                    + snapshot
-                                    + " is locked until "
-                                    + Instant.ofEpochMilli(lockedUntilMs))
-                    .withRemedy("wait until then; a later date can be set");
-        }
     }
 
     @Override

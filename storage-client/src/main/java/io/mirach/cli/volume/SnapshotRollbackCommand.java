@@ -8,8 +8,6 @@ import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Moment;
 import io.mirach.model.SnapshotName;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -80,28 +78,6 @@ final class SnapshotRollbackCommand extends ChangeCommand {
             return TimeTravel.requests(name);
         }
         return List.of(VolumeAdminCalls.rollBack(SnapshotCommands.parsed(name), body()));
-    }
-
-    @Override
-    protected void checkForOldCluster(AdminClient client) {
-        VolumeView volume = client.volume(SnapshotCommands.parsed(name).volume());
-        MappedHosts.requireNone(volume);
-        if (!volume.gateways().isEmpty()) {
-            throw new MirachException(
-                            ErrorCode.VOLUME_IN_USE,
-                            "volume "
-                                    + volume.name()
-                                    + " is in use at gateway "
-                                    + volume.gateways().get(0))
-                    .withRemedy("stop its guest, then: mirach detach " + volume.name());
-        }
-        if (keepAs.isPresent()
-                && client.snapshots(volume.name()).stream()
-                        .anyMatch(s -> s.name().equals(keepAs.get()))) {
-            throw new MirachException(
-                    ErrorCode.SNAPSHOT_EXISTS,
-                    "there is a snapshot '" + volume.name() + "@" + keepAs.get() + "' already");
-        }
     }
 
     @Override

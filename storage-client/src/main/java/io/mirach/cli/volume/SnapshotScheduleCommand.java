@@ -80,7 +80,7 @@ final class SnapshotScheduleCommand extends RetentionCommand {
     }
 
     @Override
-    protected List<Optional<SchedulePreview>> previews(AdminClient client) {
+    protected List<SchedulePreview> previews(AdminClient client) {
         return off
                 ? List.of()
                 : List.of(
@@ -113,11 +113,6 @@ final class SnapshotScheduleCommand extends RetentionCommand {
     @Override
     protected List<AdminCall> requests() {
         return List.of(VolumeAdminCalls.schedule(VolumeCommands.checkedName(name), body()));
-    }
-
-    @Override
-    protected void checkForOldCluster(AdminClient client) {
-        client.volume(VolumeCommands.checkedName(name));
     }
 
     @Override

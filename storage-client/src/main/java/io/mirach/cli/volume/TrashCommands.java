@@ -121,17 +121,6 @@ public final class TrashCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            find(client, name, id);
-            if (client.volumes().stream().anyMatch(v -> v.name().equals(newName()))) {
-                throw new MirachException(
-                                ErrorCode.VOLUME_EXISTS,
-                                "there is a volume '" + newName() + "' already")
-                        .withRemedy("give it another name with --as NAME");
-            }
-        }
-
-        @Override
         protected String check(AdminClient client) {
             TrashedView volume = find(client, name, id);
             return "restore volume "

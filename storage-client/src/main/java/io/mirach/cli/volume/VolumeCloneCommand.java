@@ -109,27 +109,6 @@ final class VolumeCloneCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        CloneRequest body = body();
-        long parentBytes =
-                snapshot()
-                        .map(s -> client.snapshot(s).sizeBytes())
-                        .orElseGet(() -> client.volume(volume()).sizeBytes());
-        if (body.sizeBytes().filter(bytes -> bytes < parentBytes).isPresent()) {
-            throw new MirachException(
-                            ErrorCode.INVALID_ARGUMENT,
-                            "a clone cannot be smaller than its parent, "
-                                    + ByteSize.format(parentBytes))
-                    .withRemedy("leave --size out to take the parent's");
-        }
-        if (client.volumes().stream()
-                .anyMatch(v -> v.name().equals(name) && v.state() != Volume.State.DELETING)) {
-            throw new MirachException(
-                    ErrorCode.VOLUME_EXISTS, "there is a volume '" + name + "' already");
-        }
-    }
-
-    @Override
     protected List<AdminCall> changes(AdminClient client) {
         choose(client);
         return requests();

@@ -10,7 +10,6 @@ import io.mirach.admin.PlatformClient;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
-import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.HostPaths;
@@ -23,7 +22,6 @@ import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
-import io.mirach.model.backup.Backup;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -184,16 +182,6 @@ public final class VolumeCommands {
         @Override
         protected List<AdminCall> changes(AdminClient client) {
             return attached().map(both -> both.changes(client)).orElseGet(this::requests);
-        }
-
-        @Override
-        protected void checkForOldCluster(AdminClient client) {
-            if (client.volumes().stream()
-                    .anyMatch(v -> v.name().equals(name) && v.state() != Volume.State.DELETING)) {
-                throw new MirachException(
-                        ErrorCode.VOLUME_EXISTS, "there is a volume '" + name + "' already");
-            }
-            pool.ifPresent(new PoolClient(client)::one);
         }
 
         @Override
@@ -409,43 +397,11 @@ public final class VolumeCommands {
         }
 
         @Override
-        protected void checkForOldCluster(AdminClient client) {
-            for (String name : names) {
-                VolumeView volume = client.volume(checkedName(name));
-                MappedHosts.requireNone(volume);
-                if (!volume.attachments().isEmpty()) {
-                    throw new MirachException(
-                                    ErrorCode.VOLUME_IN_USE,
-                                    "volume "
-                                            + name
-                                            + " is attached at gateway "
-                                            + volume.attachments().get(0).gateway())
-                            .withRemedy("mirach detach " + name);
-                }
-                if (volume.snapshots() > 0
-                        && !withSnapshots
-                        && !keepSnapshots
-                        && !hasOnlySnapshotsOfBackups(client, name)) {
-                    throw new MirachException(
-                                    ErrorCode.HAS_SNAPSHOTS,
-                                    "volume " + name + " has snapshots: " + volume.snapshots())
-                            .withRemedy("to delete them too, add --with-snapshots");
-                }
-            }
-        }
-
-        @Override
         protected String check(AdminClient client) {
             return "delete volume "
                     + String.join(", ", names)
                     + (withSnapshots ? " with all snapshots" : "")
                     + (now ? " permanently" : "");
-        }
-
-        /** Those go with the volume. */
-        private static boolean hasOnlySnapshotsOfBackups(AdminClient client, String name) {
-            return client.snapshots(name).stream()
-                    .allMatch(each -> each.name().startsWith(Backup.SNAPSHOT_PREFIX));
         }
 
         @Override

@@ -4,11 +4,7 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.RenameRequest;
 import io.mirach.admin.VolumeAdminCalls;
-import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
-import io.mirach.model.Volume;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -37,26 +33,6 @@ final class VolumeRenameCommand extends ChangeCommand {
     @Override
     protected List<AdminCall> requests() {
         return List.of(VolumeAdminCalls.rename(VolumeCommands.checkedName(name), body()));
-    }
-
-    @Override
-    protected void checkForOldCluster(AdminClient client) {
-        VolumeView volume = client.volume(name);
-        MappedHosts.requireNone(volume);
-        if (!volume.gateways().isEmpty()) {
-            throw new MirachException(
-                            ErrorCode.VOLUME_IN_USE,
-                            "volume " + name + " is at gateway " + volume.gateways().get(0))
-                    .withRemedy("mirach detach " + name);
-        }
-        if (client.volumes().stream()
-                .filter(
-                        other ->
-                                other.id() != volume.id() && other.state() != Volume.State.DELETING)
-                .anyMatch(other -> other.name().equals(newName))) {
-            throw new MirachException(
-                    ErrorCode.VOLUME_EXISTS, "there is a volume '" + newName + "' already");
-        }
     }
 
     @Override

@@ -105,27 +105,6 @@ final class VolumeResizeCommand extends ChangeCommand {
     }
 
     @Override
-    protected void checkForOldCluster(AdminClient client) {
-        ResizeRequest body = body();
-        VolumeView now = client.volume(name);
-        if (body.sizeBytes() < now.sizeBytes()) {
-            if (!shrink) {
-                throw new MirachException(
-                                ErrorCode.WOULD_SHRINK,
-                                "volume " + name + " has " + ByteSize.format(now.sizeBytes()))
-                        .withRemedy("to lose what is beyond the new end, add --shrink");
-            }
-            MappedHosts.requireNone(now);
-            if (!now.gateways().isEmpty()) {
-                throw new MirachException(
-                                ErrorCode.VOLUME_IN_USE,
-                                "volume " + name + " is at gateway " + now.gateways().get(0))
-                        .withRemedy("mirach detach " + name);
-            }
-        }
-    }
-
-    @Override
     protected String check(AdminClient client) {
         ResizeRequest body = body();
         VolumeView now = client.volume(name);

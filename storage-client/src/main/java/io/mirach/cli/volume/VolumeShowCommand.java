@@ -37,8 +37,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  mirach volume show vm1"})
 final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
     /**
-     * @param encryption empty if the volume cannot be read now, or the nodes are of an older
-     *     release
+     * @param encryption empty if the volume cannot be read now
      * @param move empty unless it is known to move to another pool
      */
     record Shown(

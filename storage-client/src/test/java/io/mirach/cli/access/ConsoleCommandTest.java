@@ -38,11 +38,4 @@ class ConsoleCommandTest extends CliOnFakeServer {
                 .contains("INVALID_ARGUMENT", "not the address");
         assertThat(server.calls()).isEmpty();
     }
-
-    @Test
-    void anOlderReleaseIsSaidToHaveNoConsole() {
-        server.refuse("GET /v1/session", "INVALID_ARGUMENT", "Endpoint not found", "");
-
-        assertThat(run("console").err()).contains("UNSUPPORTED_VERSION", "has no console");
-    }
 }

@@ -2,6 +2,7 @@ package io.mirach.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.admin.SchedulePreview;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupSummaryView;
 import io.mirach.admin.backup.BackupView;
@@ -122,6 +123,10 @@ class BackupCommandsTest extends CliOnFakeServer {
         server.on(stores, List.of(old))
                 .on(stores, List.of(paris, rome))
                 .on(stores, List.of(old, paris))
+                .on(
+                        "POST " + BackupPaths.SCHEDULE_PREVIEW,
+                        new SchedulePreview(
+                                List.of(), Optional.empty(), List.of(), List.of(), List.of()))
                 .on("POST " + BackupPaths.SCHEDULES, List.of(scheduled(1, Optional.empty())));
         String line = "backup schedule vm --every 1h --keep 7d";
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.admin.VolumeView;
-import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StoredChainView;
@@ -72,7 +71,7 @@ class RestoreCommandTest extends CliOnFakeServer {
     }
 
     private StoredChainView stored(Backup newest) {
-        server.on(CHOICE + newest.id().chain(), ChoiceView.of(newest));
+        server.on(CHOICE + newest.id().chain(), choiceOf(newest));
         return listed(newest);
     }
 
@@ -151,8 +150,7 @@ class RestoreCommandTest extends CliOnFakeServer {
     void aRestoreSaysWhatItChose() {
         server.on(
                 RESTORE,
-                done("copy", "a")
-                        .with(ChoiceView.of(backup("a", 1)).with("a", List.of("mind this"))));
+                done("copy", "a").with(choiceOf(backup("a", 1)).with("a", List.of("mind this"))));
 
         CliRun run = run("backup", "restore", "paris/a", "copy", "--no-wait");
         assertThat(run.out()).contains("backup 1", "chain " + chain("a") + " of a");
@@ -167,7 +165,7 @@ class RestoreCommandTest extends CliOnFakeServer {
                                 stored(backup("a", 1, "b")),
                                 stored(backup("b", 2, "a")),
                                 stored(backup("c", 2))))
-                .on(CHOICE + chain("b") + "?until=1", ChoiceView.of(backup("b", 1, "a")))
+                .on(CHOICE + chain("b") + "?until=1", choiceOf(backup("b", 1, "a")))
                 .on(RESTORE, done("a", "a"));
 
         assertThat(restoreAll().exitCode()).isZero();
@@ -224,8 +222,7 @@ class RestoreCommandTest extends CliOnFakeServer {
     private CliRun restoreSome(String options, String query, StoredChainView... chains) {
         Map<String, ChoiceView> choices = new HashMap<>();
         for (StoredChainView chain : chains) {
-            choices.put(
-                    chain.volumeName().orElseThrow(), ChoiceView.of(chain.newest().orElseThrow()));
+            choices.put(chain.volumeName().orElseThrow(), choiceOf(chain.newest().orElseThrow()));
         }
         choices.forEach((name, choice) -> server.on(CHOICE + name + query, choice));
         server.on(CHAINS, List.of(chains))
@@ -345,19 +342,6 @@ class RestoreCommandTest extends CliOnFakeServer {
     }
 
     @Test
-    void anOlderReleaseIsAskedForItsLists() {
-        server.on(CHAINS, List.of(listed(backup("a", 2))))
-                .refuse(CHOICE + chain("a"), "INVALID_ARGUMENT", "no such route", "")
-                .on(
-                        CHAINS + "/" + chain("a") + "/backups",
-                        List.of(new BackupView(2, 2, 0, 0, 0, 0, 0, false)))
-                .on(RESTORE, done("a", "a"));
-
-        assertThat(restoreAll().exitCode()).isZero();
-        assertThat(ordered()).singleElement().asString().contains("\"number\":2");
-    }
-
-    @Test
     void aFailureHoldsUpNoOtherVolume() {
         StoredChainView bad =
                 new StoredChainView(
@@ -374,5 +358,16 @@ class RestoreCommandTest extends CliOnFakeServer {
         assertThat(all.exitCode()).isNotZero();
         assertThat(all.out()).contains("as volume b");
         assertThat(all.err()).contains("not restored: chain " + bad.id() + ", a");
+    }
+
+    private static ChoiceView choiceOf(Backup backup) {
+        return new ChoiceView(
+                backup.id(),
+                backup.takenAtMs(),
+                backup.volume().name(),
+                Optional.empty(),
+                backup.others(),
+                true,
+                List.of());
     }
 }

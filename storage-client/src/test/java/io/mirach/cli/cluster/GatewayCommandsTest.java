@@ -8,7 +8,6 @@ import io.mirach.admin.VolumeView;
 import io.mirach.admin.access.AccessView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
-import io.mirach.cli.ExitCode;
 import io.mirach.model.Attachment;
 import io.mirach.model.IoLimits;
 import io.mirach.model.Pool;
@@ -111,23 +110,11 @@ class GatewayCommandsTest extends CliOnFakeServer {
     }
 
     @Test
-    void aGatewayInUseIsRefusedBeforehand() {
-        server.on(
-                        "GET /v1/gateways",
-                        List.of(
-                                gateway("busy", GatewayView.State.DOWN, "vm1"),
-                                gateway("alive", GatewayView.State.UP)))
-                .on("GET /v1/volumes", List.of());
-        CliRun busy = run("gateway", "rm", "busy", "--dry-run");
-        assertThat(busy.exitCode()).isEqualTo(ExitCode.REFUSED.number());
-        assertThat(busy.err())
-                .contains("VOLUME_IN_USE: gateway 'busy' holds vm1")
-                .contains("remedy: mirach detach vm1 --gateway busy");
-        assertThat(run("gateway", "rm", "alive", "--dry-run").err())
-                .contains("CONFLICT: gateway 'alive' is up");
+    void removingAnUnknownGatewayOrPrintingTheCallChangesNothing() {
+        server.on("GET /v1/gateways", List.of()).on("GET /v1/volumes", List.of());
         assertThat(run("gateway", "rm", "none").exitCode()).isEqualTo(5);
         assertThat(run("gateway", "rm", "a b", "--curl").out()).contains("/v1/gateways/a%20b");
-        assertThat(server.calls()).allMatch(call -> call.matches("GET .*|POST /v1/dry-run"));
+        assertThat(server.calls()).allMatch(call -> call.startsWith("GET "));
     }
 
     @Test

@@ -113,16 +113,6 @@ class NodeCommandsTest extends CliOnFakeServer {
     }
 
     @Test
-    void removalOfANodeThatHoldsSomethingIsSeenBeforehand() {
-        server.on("GET /v1/nodes", List.of(node(NodeDuty.State.IN_SERVICE, 0, 3)));
-        CliRun run = run("node", "remove", "node-4", "--dry-run");
-        assertThat(run.exitCode()).isEqualTo(ExitCode.REFUSED.number());
-        assertThat(run.err())
-                .contains("CONFLICT: node 'node-4' holds 3 replicas")
-                .contains("remedy: mirach node drain node-4");
-    }
-
-    @Test
     void maintenanceIsRefusedWhileTheNodeCannotBeMissed() {
         server.on("GET /v1/nodes/node-4/loss", UNSAFE);
         CliRun run = run("node", "maintenance", "node-4", "--for", "30m");

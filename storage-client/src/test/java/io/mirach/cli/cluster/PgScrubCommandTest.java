@@ -84,7 +84,7 @@ class PgScrubCommandTest extends CliOnFakeServer {
         assertThat(run("pg", "scrub", "all", "--no-wait").out()).contains("mirach pg ls");
         assertThat(run("pg", "scrub", "all", "--dry-run").out())
                 .contains("would scrub pg1, pg2; nothing is changed");
-        assertThat(run("pg", "scrub", "pg7", "--dry-run").err()).contains("there is no pg7");
+
         assertThat(run("pg", "scrub", "seven").err()).contains("is not a placement group");
         assertThat(run("pg", "scrub", "pg1", "--curl").out()).contains("/v1/pgs/scrub");
     }

@@ -8,9 +8,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.StatusView;
-import io.mirach.admin.StatusView.Health;
-import io.mirach.admin.UpgradeView;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliRun;
 import io.mirach.config.HostName;
@@ -345,32 +342,6 @@ class MapCommandsTest extends CliOnFakeHost {
                 .on(VOLUME, volume())
                 .refuse("GET /v1/status", "FORBIDDEN", "no", "");
         assertFails(run("map", "db"), 5, "no gateway serves NVMe/TCP");
-    }
-
-    @Test
-    void aClusterBelowLevel4IsToBeUpgraded() throws IOException {
-        StatusView status =
-                new StatusView(
-                        Health.OK,
-                        List.of(),
-                        Optional.of(CLUSTER),
-                        Optional.empty(),
-                        1,
-                        new StatusView.Capacity(0, 0, 0, Optional.empty()),
-                        List.of(),
-                        new StatusView.PgCounts(0, 0, 0, 0, Optional.empty()),
-                        new StatusView.VolumeCounts(0, 0, 0),
-                        List.of(),
-                        List.of(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        List.of(),
-                        Optional.empty(),
-                        Optional.empty());
-        cluster(gateway("near", NEAR.host()))
-                .on(VOLUME, volume())
-                .on("GET /v1/status", status.with(new UpgradeView(3, 4, false, List.of())));
-        assertFails(run("map", "db"), 1, "at level 3", "mirach cluster upgrade");
     }
 
     @Test

@@ -31,9 +31,7 @@ class DryRunTest extends CliOnFakeServer {
 
     @Test
     void dryRunOnlyReads() {
-        server.on("GET /v1/volumes", List.of())
-                .on("GET /v1/volumes/vm1", free())
-                .on("GET /v1/gateways", List.of(gateway("gw")));
+        server.on("GET /v1/volumes/vm1", free()).on("GET /v1/gateways", List.of(gateway("gw")));
         List<CliRun> runs = new ArrayList<>();
         runs.add(run("volume", "create", "vm1", "--size", "1G", "--dry-run"));
         runs.add(run("volume", "rm", "vm1", "--dry-run"));
@@ -48,29 +46,8 @@ class DryRunTest extends CliOnFakeServer {
     }
 
     @Test
-    void dryRunRefusesWhatTheChangeWouldRefuse() {
-        server.on("GET /v1/volumes", List.of(free()))
-                .on("GET /v1/volumes/vm1", held("other", Attachment.State.LIVE))
-                .on("GET /v1/gateways", List.of(gateway("gw"), gateway("gw2")));
-        assertThat(run("volume", "create", "vm1", "--size", "1G", "--dry-run").err())
-                .startsWith("error: VOLUME_EXISTS: ");
-        assertThat(run("volume", "rm", "vm1", "--dry-run").err())
-                .startsWith("error: VOLUME_IN_USE: ");
-        assertThat(run("attach", "vm1", "--dry-run").err()).contains("there are 2 gateways");
-        assertThat(run("attach", "vm1", "--gateway", "gw", "--dry-run").err())
-                .startsWith("error: VOLUME_IN_USE: volume vm1 is held by gateway other");
-        assertThat(run("attach", "vm1", "--gateway", "no", "--dry-run").exitCode()).isEqualTo(5);
-    }
-
-    @Test
     void aDryRunSaysThatAVolumeWouldShrink() {
-        server.on("GET /v1/volumes/vm1", free()).on("GET /v1/volumes/vm1", free());
-        CliRun refused = run("volume", "resize", "vm1", "5GiB", "--dry-run");
-        assertThat(refused.exitCode()).isEqualTo(4);
-        assertThat(refused.err())
-                .isEqualTo(
-                        "error: WOULD_SHRINK: volume vm1 has 10 GiB\n"
-                                + "remedy: to lose what is beyond the new end, add --shrink\n");
+        server.on("GET /v1/volumes/vm1", free());
         assertThat(run("volume", "resize", "vm1", "5GiB", "--shrink", "--dry-run").out())
                 .isEqualTo(
                         "would resize volume vm1 from 10 GiB to 5 GiB; nothing is changed"
@@ -88,7 +65,7 @@ class DryRunTest extends CliOnFakeServer {
     }
 
     @Test
-    void theClustersVerdictReplacesTheCommandsOwnRules() {
+    void theClusterGivesTheVerdict() {
         server.on("POST /v1/dry-run", "")
                 .refuse("POST /v1/dry-run", "OVER_QUOTA", "too much", "")
                 .refuse("POST /v1/dry-run", "UNSUPPORTED_VERSION", "the node is too old", "");
@@ -98,21 +75,6 @@ class DryRunTest extends CliOnFakeServer {
         assertThat(run("volume", "rm", "a", "--dry-run").exitCode()).isEqualTo(4);
         assertThat(run("volume", "rm", "a", "--dry-run").err()).contains("the node is too old");
         assertThat(server.calls()).containsOnly("POST /v1/dry-run");
-    }
-
-    @Test
-    void anOldLeaderOrLevelNeverGetsTheChange() {
-        server.raw("POST /v1/dry-run", 404, "{\"code\":\"INVALID_ARGUMENT\"}")
-                .refuse(
-                        "POST /v1/dry-run",
-                        "UNSUPPORTED_VERSION",
-                        "a dry run needs a cluster at level 5",
-                        "")
-                .on("GET /v1/volumes/vm1", held("other", Attachment.State.LIVE));
-        for (int answer = 0; answer < 2; answer++) {
-            assertThat(run("volume", "rm", "vm1", "--dry-run").err()).contains("VOLUME_IN_USE");
-        }
-        assertThat(server.calls()).containsOnly("POST /v1/dry-run", "GET /v1/volumes/vm1");
     }
 
     @Test

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
-import io.mirach.protocol.Json;
-import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,16 +25,6 @@ class ListsInPagesTest extends CliOnFakeServer {
 
         assertThat(run("volume", "ls", "-o", format)).isEqualTo(whole);
         assertThat(server.calls()).containsExactly(FIRST, FIRST, "GET " + MORE);
-    }
-
-    @Test
-    void aClusterBelowTheLevelOfPagesIsAskedForTheWholeList() throws IOException {
-        server.refuse(FIRST, "UNSUPPORTED_VERSION", "needs a level", "").on(FIRST, TWO);
-
-        assertThat(run("volume", "ls", "-o", "json").out())
-                .isEqualTo(
-                        Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(TWO)
-                                + "\n");
     }
 
     @Test

@@ -131,23 +131,12 @@ class MappedVolumeTest extends CliOnFakeServer {
         assertThat(run("gateway", "ls", "-o", "yaml").out()).startsWith("- name: gw");
     }
 
-    @Test
-    void aClusterWithoutTheRouteHasNoHosts() {
-        server.on("GET /v1/attachments", List.of())
-                .refuse("GET /v1/hosts", "INVALID_ARGUMENT", "no such route", "");
-        assertThat(run("attachment", "ls").out()).hasLineCount(1);
-    }
-
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "detach vm1",
                 "detach vm1 --force --gateway gw2",
-                "attachment evict vm1 --gateway gw",
-                "attach vm1 --dry-run",
-                "volume rm vm1 --dry-run",
-                "volume rename vm1 vm2 --dry-run",
-                "volume resize vm1 1GiB --shrink --dry-run"
+                "attachment evict vm1 --gateway gw"
             })
     void whatTheHostStandsAgainstNamesTheCommandThatFencesIt(String line) {
         layOut();
@@ -165,8 +154,7 @@ class MappedVolumeTest extends CliOnFakeServer {
                 .contains("gateway gw, fencing host nqn.a;");
         assertThat(run("attach", "vm1", "--read-only", "--dry-run").out())
                 .contains("at gateway gw;");
-        assertThat(run("gateway", "rm", "gw", "--dry-run").err())
-                .contains("serves vm1 to host nqn.a");
+
         assertThat(run("gateway", "rm", "gw", "--force", "--dry-run").out())
                 .contains("one of two paths to: vm1");
         assertThat(run("detach", "vm1", "--host", "nqn.a", "--dry-run").out())

@@ -68,12 +68,14 @@ class SnapshotRollbackCommandTest extends CliOnFakeServer {
     }
 
     @Test
-    void rollbackOfAVolumeInUseSaysWhatToDo() {
+    void aRollbackThatTheClusterRefusesAsksNothing() {
         server.on("GET /v1/volumes/vm1/snapshots/s", snapshot())
-                .on("GET /v1/volumes/vm1", held("gw", Attachment.State.LIVE));
+                .on("GET /v1/volumes/vm1", held("gw", Attachment.State.LIVE))
+                .refuse("POST /v1/dry-run", "VOLUME_IN_USE", "it is attached", "mirach detach vm1");
         CliRun run = run("snapshot", "rollback", "vm1@s");
         assertThat(run.exitCode()).isEqualTo(4);
         assertThat(run.err())
-                .contains("VOLUME_IN_USE", "remedy: stop its guest, then: mirach detach vm1");
+                .contains("VOLUME_IN_USE", "remedy: mirach detach vm1")
+                .doesNotContain("Type vm1");
     }
 }

@@ -4,13 +4,10 @@ import static io.mirach.server.security.ClosedCluster.done;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.CreateVolumeRequest;
-import io.mirach.admin.VolumeView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
-import io.mirach.model.Volume;
 import io.mirach.model.trust.Role;
-import io.mirach.protocol.cluster.MapScope;
 import java.io.File;
 import java.net.URL;
 import java.nio.file.Files;
@@ -123,17 +120,5 @@ class JavaClientIT {
         assertThat(jars.stream().mapToLong(File::length).sum()).isLessThan(6 << 20);
         URL library = MirachClient.class.getProtectionDomain().getCodeSource().getLocation();
         return Path.of(library.toURI()) + File.pathSeparator + needed;
-    }
-
-    @Test
-    @SuppressWarnings("deprecation")
-    void theNewestImageWithoutAScopeHasAllVolumes() throws Exception {
-        for (int number = 0; number <= MapScope.PAGE_VOLUMES; number++) {
-            cluster.admin().createVolume(new CreateVolumeRequest("v" + number, 1 << 20, 0));
-        }
-        assertThat(done(client.newestImage()).volumes().values())
-                .extracting(Volume::name)
-                .containsExactlyInAnyOrderElementsOf(
-                        cluster.admin().volumes().stream().map(VolumeView::name).toList());
     }
 }

@@ -151,14 +151,7 @@ public final class ClaimRestoreCommand implements Callable<Integer> {
         boolean allKnown = stored.stream().allMatch(chain -> chain.problem().isEmpty());
         String name = ClaimChain.volumeOf(chains, old, volume, allKnown);
         ChoiceView choice =
-                new BackupClient(admin)
-                        .choice(store, name, atMs, Optional.empty(), false)
-                        .orElseThrow(
-                                () ->
-                                        new MirachException(
-                                                        ErrorCode.UNSUPPORTED_VERSION,
-                                                        "this command needs level 5")
-                                                .withRemedy("mirach cluster upgrade"));
+                new BackupClient(admin).choice(store, name, atMs, Optional.empty(), false);
         choice.warnings().forEach(this::warn);
         return choice.backup();
     }

@@ -12,7 +12,6 @@ import io.mirach.ops.csi.rpc.Fields;
 import io.mirach.ops.csi.rpc.Rpc;
 import io.mirach.ops.csi.rpc.Turns;
 import io.mirach.ops.csi.wire.ControllerModifyVolumeRequest;
-import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Map;
@@ -69,21 +68,9 @@ record PoolChanges(Cluster cluster, Turns turns) {
     /** Does nothing if the volume is in that pool or on its way there. */
     static void order(AdminClient client, VolumeView volume, String pool) {
         MoveClient moves = new MoveClient(client);
-        if (!destination(moves, volume).equals(pool)) {
+        if (!moves.status(volume.name()).to().equals(pool)) {
             // Not with its clones: they are other claims, with classes of their own.
             moves.move(volume.name(), new MoveVolumeRequest(pool, true, false));
-        }
-    }
-
-    private static String destination(MoveClient moves, VolumeView volume) {
-        try {
-            return moves.status(volume.name()).to();
-        } catch (MirachException e) {
-            // Nodes of an older release lack the route.
-            if (e.code() == ErrorCode.INVALID_ARGUMENT) {
-                return volume.pool();
-            }
-            throw e;
         }
     }
 }

@@ -13,7 +13,6 @@ import java.util.List;
 public record AuthorityView(
         String subject, String sha256, long expiresAtMs, String pem, List<String> warnings) {
     public AuthorityView {
-        // Older nodes send none.
-        warnings = warnings == null ? List.of() : List.copyOf(warnings);
+        warnings = List.copyOf(warnings);
     }
 }

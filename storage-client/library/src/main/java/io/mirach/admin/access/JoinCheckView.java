@@ -10,8 +10,7 @@ import java.util.UUID;
  *
  * @param grant what the token grants; its name is empty if a node may choose its own
  * @param endpoints the HTTP addresses of the nodes
- * @param clusterId empty from releases below level 6
- * @param node for a node's token, once the cluster has formed; empty from releases below level 6
+ * @param node for a node's token, once the cluster has formed
  * @param recoveryKey the public half of the cluster's, in PEM, if new disks must be encrypted
  */
 public record JoinCheckView(

@@ -7,8 +7,6 @@ import io.mirach.admin.AdminCalls;
 import io.mirach.admin.AdminClient;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupStore;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
@@ -111,12 +109,11 @@ public final class BackupClient {
     }
 
     /**
-     * The backup that a restore or a standby would take. Empty if the nodes' release is below level
-     * 5.
+     * The backup that a restore or a standby would take.
      *
      * @param source a chain's id or a volume's name
      */
-    public Optional<ChoiceView> choice(
+    public ChoiceView choice(
             String store,
             String source,
             Optional<Long> atMs,
@@ -129,15 +126,7 @@ public final class BackupClient {
             query.add("fail-back=true");
         }
         AdminCall call = AdminCall.get(filled(BackupPaths.CHOICE, store, source) + query);
-        try {
-            return Optional.of(calls.one(call, ChoiceView.class));
-        } catch (MirachException e) {
-            // The arguments are valid, so the route is unknown.
-            if (e.code() != ErrorCode.INVALID_ARGUMENT) {
-                throw e;
-            }
-            return Optional.empty();
-        }
+        return calls.one(call, ChoiceView.class);
     }
 
     public RestoreView restore(BackupRestoreRequest request) {

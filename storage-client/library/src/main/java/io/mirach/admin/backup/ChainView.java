@@ -5,7 +5,6 @@ import io.mirach.model.RetentionGrace;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.Problem;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -63,11 +62,9 @@ public record ChainView(
         Optional<Long> keepDeletedMs,
         Optional<Long> expiresFromMs) {
     public ChainView {
-        // Older clusters tell only of the newest.
-        if (damaged == null || damaged.isEmpty()) {
-            damaged = newest.filter(BackupView::damaged).map(BackupView::number).stream().toList();
-        }
-        policies = Objects.requireNonNullElse(policies, List.of());
+
+        policies = List.copyOf(policies);
+        damaged = List.copyOf(damaged);
     }
 
     /** Where a chain is in its life. */

@@ -1,6 +1,5 @@
 package io.mirach.admin.backup;
 
-import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import java.util.List;
 import java.util.Optional;
@@ -24,17 +23,6 @@ public record ChoiceView(
         List<BackupId> together,
         boolean complete,
         List<String> warnings) {
-    /** What the manifest alone says. */
-    public static ChoiceView of(Backup backup) {
-        return new ChoiceView(
-                backup.id(),
-                backup.takenAtMs(),
-                backup.volume().name(),
-                Optional.empty(),
-                backup.others(),
-                true,
-                List.of());
-    }
 
     public ChoiceView with(String name, List<String> moreWarnings) {
         return new ChoiceView(

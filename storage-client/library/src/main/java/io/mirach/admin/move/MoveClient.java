@@ -56,10 +56,7 @@ public final class MoveClient {
         return calls.all(MOVES, VolumeMoveView.class);
     }
 
-    /**
-     * For reports that are still useful without it: none if the cluster cannot tell, as older
-     * releases cannot.
-     */
+    /** For reports that are still useful without it: none if the cluster cannot tell. */
     public SlotMovesView slotsIfKnown() {
         try {
             return calls.one(AdminCall.get(SLOT_MOVES), SlotMovesView.class);

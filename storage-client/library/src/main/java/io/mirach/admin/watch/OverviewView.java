@@ -65,7 +65,6 @@ public record OverviewView(
      * @param fullInMs until the first disk reaches its usable capacity; empty if that is not within
      *     ten years
      * @param observedMs over what time the growth was measured
-     * @param usable empty from releases below level 5
      */
     public record Space(
             long totalBytes,
