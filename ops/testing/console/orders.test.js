@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { carryOut, destructive, order, remove } from "../../../storage-server/src/main/resources/console/forms/orders.js";
+import {
+  carryOut,
+  destructive,
+  order,
+  remove,
+} from "../../../storage-server/src/main/resources/console/forms/orders.js";
 
 test("a destructive call carries the revision that the one before it has left", async (context) => {
   const changes = [];

@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import test from "node:test";
-import { curl, mirach, partsOfRemedy, shellWord } from "../../../storage-server/src/main/resources/console/text/shell.js";
+import {
+  curl,
+  mirach,
+  partsOfRemedy,
+  shellWord,
+} from "../../../storage-server/src/main/resources/console/text/shell.js";
 import { localTime, size } from "../../../storage-server/src/main/resources/console/text/units.js";
 import * as written from "../../../storage-server/src/main/resources/console/text/written.js";
 
