@@ -175,10 +175,9 @@ public interface RaftHost extends AutoCloseable {
      * Sends a peer a message of this host's user, on a connection that carries no entries. Never
      * blocks.
      *
-     * @return the answer; empty from a peer of an older release. Fails without an answer, after a
-     *     few seconds of silence at the latest
+     * @return the answer. Fails without an answer, after a few seconds of silence at the latest
      */
-    CompletableFuture<Optional<byte[]>> exchange(UUID peer, byte[] message);
+    CompletableFuture<byte[]> exchange(UUID peer, byte[] message);
 
     /**
      * Sets what answers {@link #exchange}; until then it fails.

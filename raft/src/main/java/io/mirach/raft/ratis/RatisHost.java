@@ -338,7 +338,7 @@ public final class RatisHost implements RaftHost {
     }
 
     @Override
-    public CompletableFuture<Optional<byte[]>> exchange(UUID peer, byte[] message) {
+    public CompletableFuture<byte[]> exchange(UUID peer, byte[] message) {
         return PeerTransportFactory.exchanges(server).ask(peer, message);
     }
 

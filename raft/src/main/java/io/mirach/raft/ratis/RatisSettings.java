@@ -111,8 +111,7 @@ final class RatisSettings {
 
     static PeerSettings peers(RaftHostConfig config, VoteGuard guard, History.Source histories) {
         HostPort address = HostPort.parse(config.address());
-        // Entries are gathered up to the limit, and one may go over it. Older releases gather 2
-        // MiB.
+        // Entries are gathered up to the limit, and one may go over it.
         long message = 2 * Math.max(2 << 20, largestEntryBytes(config)) + (1 << 20);
         return new PeerSettings(
                 config.peerId(),

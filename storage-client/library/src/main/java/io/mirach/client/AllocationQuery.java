@@ -149,7 +149,6 @@ final class AllocationQuery {
         private final BlockRange range;
         private final int maxRuns;
         private final Base base;
-        private volatile boolean namesSlots;
 
         PendingQuery(
                 PlacementGroupId group, long slotBits, BlockRange range, int maxRuns, Base base) {
@@ -182,14 +181,8 @@ final class AllocationQuery {
         }
 
         @Override
-        public boolean wasOfLevel6() {
-            return namesSlots;
-        }
-
-        @Override
         public ByteBuf encode() {
             Volume volume = life.volume();
-            namesSlots = calls.namesSlots();
             return BlockStatusRequestCodec.encode(
                     new BlockStatusRequest(
                             group,
@@ -200,7 +193,7 @@ final class AllocationQuery {
                             maxRuns,
                             /* strict= */ true,
                             base.layer(),
-                            namesSlots ? OptionalLong.of(slotBits) : OptionalLong.empty()),
+                            OptionalLong.of(slotBits)),
                     allocator);
         }
     }

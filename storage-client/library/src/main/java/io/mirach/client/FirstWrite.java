@@ -105,7 +105,7 @@ final class FirstWrite {
         MirachException refusal = FutureFailure.named(failure);
         switch (refusal.code()) {
             case FENCED -> life.end(refusal);
-            // Nodes of an older release let both sides write.
+            // Nodes of 0.6.0 let both sides write.
             case UNSUPPORTED_VERSION -> alone.complete(null);
             default -> {
                 try {

@@ -289,7 +289,6 @@ final class HostEpochs {
             Throwable failure, ReservationChange change, Requester requester) {
         return switch (FutureFailure.named(failure).code()) {
             case STALE_REVISION -> attempt(change, requester);
-            case UNSUPPORTED_VERSION -> CompletableFuture.failedFuture(failure);
             // The change may still be logged, until another epoch replaces this one.
             default -> end(failure);
         };

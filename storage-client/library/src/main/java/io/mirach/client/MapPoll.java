@@ -15,7 +15,6 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -56,16 +55,6 @@ public final class MapPoll {
     }
 
     /**
-     * Completes with the whole map as the node has it; with the known one if it has nothing newer.
-     *
-     * @param wait how long the node may wait for news
-     */
-    public CompletableFuture<ClusterImage> whole(ClusterImage known, Duration wait) {
-        return ask(GetMap.poll(known.version(), (int) wait.toMillis()))
-                .thenApply(update -> update.image().orElseGet(() -> applyDelta(known, update)));
-    }
-
-    /**
      * Completes with a part of the map; empty if the node is behind what is known.
      *
      * @param wait how long the node may wait for news in the scope
@@ -86,16 +75,13 @@ public final class MapPoll {
                         version,
                         complete ? (int) wait.toMillis() : 0,
                         false,
-                        Optional.of(wanted),
+                        wanted,
                         otherScope,
                         knownBelow))
                 .thenCompose(
                         update -> {
-                            if (update.version() < version || update.version() == NOTHING_KNOWN) {
-                                return CompletableFuture.completedFuture(Optional.empty());
-                            }
                             if (update.part().isEmpty()) {
-                                return ofWholeMap(image.filter(any -> complete), update, wanted);
+                                return CompletableFuture.completedFuture(Optional.empty());
                             }
                             MapPart part = update.part().get();
                             Optional<Known> reached =
@@ -106,38 +92,6 @@ public final class MapPoll {
                                     ? CompletableFuture.completedFuture(reached)
                                     : part(reached, part.next(), wanted, Duration.ZERO);
                         });
-    }
-
-    /**
-     * Older releases ignore scopes. Their deltas lack a volume that comes into the scope unchanged:
-     * that takes the whole map.
-     */
-    private CompletableFuture<Optional<Known>> ofWholeMap(
-            Optional<ClusterImage> known, MapUpdate update, MapScope wanted) {
-        Optional<ClusterImage> reached =
-                update.image()
-                        .or(
-                                () ->
-                                        known.map(image -> applyDelta(image, update))
-                                                .filter(image -> hasAll(image, wanted)));
-        CompletableFuture<Optional<ClusterImage>> enough =
-                reached.isPresent()
-                        ? CompletableFuture.completedFuture(reached)
-                        : ask(GetMap.poll(NOTHING_KNOWN, 0)).thenApply(MapUpdate::image);
-        return enough.thenApply(found -> found.map(image -> new Known(wanted.cut(image), wanted)));
-    }
-
-    private static boolean hasAll(ClusterImage image, MapScope wanted) {
-        return wanted.name().isEmpty()
-                && wanted.after().isEmpty()
-                && image.volumes()
-                        .keySet()
-                        .containsAll(
-                                wanted.gateway().map(image.access()::volumesOf).orElse(Set.of()));
-    }
-
-    private static ClusterImage applyDelta(ClusterImage known, MapUpdate update) {
-        return update.delta().map(delta -> delta.applyTo(known)).orElse(known);
     }
 
     private CompletableFuture<MapUpdate> ask(GetMap request) {

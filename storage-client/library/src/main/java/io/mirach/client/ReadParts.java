@@ -43,7 +43,6 @@ final class ReadParts {
     private final class PendingRead implements VolumeCalls.Request {
         private final Part part;
         private final BlockRange blocks;
-        private volatile boolean follows;
 
         PendingRead(Part part) {
             this.part = part;
@@ -82,7 +81,6 @@ final class ReadParts {
 
         private ByteBuf encode(boolean strict) {
             Volume volume = life.volume();
-            follows = life.epoch().isEmpty() && calls.namesSlots();
             return ReadRequestCodec.encode(
                     new ReadRequest(
                             volume.placementGroupOfExtent(part.extentIndex()),
@@ -92,15 +90,9 @@ final class ReadParts {
                             blocks.firstBlock(),
                             (int) blocks.blockCount(),
                             strict),
-                    follows,
                     // An attachment has shown its key when it was granted.
                     life.epoch().isEmpty() ? life.keyTag() : VolumeKey.NO_TAG,
                     allocator);
-        }
-
-        @Override
-        public boolean wasOfLevel6() {
-            return follows;
         }
 
         @Override

@@ -43,11 +43,6 @@ final class VolumeCalls {
     interface Request extends RoutedRequest {
         PlacementGroupId placementGroup();
 
-        /** Whether its last try said what nodes below level 6 refuse; see {@link #namesSlots}. */
-        default boolean wasOfLevel6() {
-            return false;
-        }
-
         /**
          * Turns a reply's body into the call's result. Takes ownership, also if it throws. After
          * CHECKSUM_MISMATCH the request is sent again.
@@ -64,7 +59,6 @@ final class VolumeCalls {
     private final RoutingConfig config;
     private final Requester requester;
     private final AtomicBoolean doubtLogged = new AtomicBoolean();
-    private volatile boolean namesSlots = true;
 
     VolumeCalls(
             VolumeLife life,
@@ -92,14 +86,6 @@ final class VolumeCalls {
 
     VolumeCalls forRequester(Requester other) {
         return new VolumeCalls(life, routing, map, timer, config, other);
-    }
-
-    /**
-     * Whether requests may say that this client follows moving slots. They are answered correctly
-     * without that too, only slower.
-     */
-    boolean namesSlots() {
-        return namesSlots;
     }
 
     Requester requester() {
@@ -234,14 +220,6 @@ final class VolumeCalls {
                             request.placementGroup().equals(group)
                                     ? config.backoffNanos(round, Scheduler.random().nextDouble())
                                     : 0);
-                }
-                case MALFORMED -> {
-                    if (request.wasOfLevel6()) {
-                        namesSlots = false;
-                        againIn(0);
-                    } else {
-                        result.completeExceptionally(e);
-                    }
                 }
                 case STALE_MAP, UNKNOWN_LAYER -> againWithNewMap(used);
                 case NO_SUCH_VOLUME -> {

@@ -59,7 +59,7 @@ public enum ErrorCode {
     /** This replica's copy is damaged; another replica can answer once it leads. */
     DAMAGED_BLOCK(41, Handling.REROUTE),
     NO_SPACE(42, Handling.FAIL),
-    /** No replica that answers has an intact copy. Older clients retry it, as an unknown code. */
+    /** No replica that answers has an intact copy. */
     BLOCK_LOST(43, Handling.FAIL),
 
     /** The volume would get smaller, which was not asked for. */

@@ -7,7 +7,7 @@ import java.util.Optional;
 public enum Opcode {
     /** First on every connection; body {@link io.mirach.protocol.cluster.Hello}. */
     HELLO(1, Permission.LOCATE),
-    /** The answer is as long, up to 10,000 bytes; that of older releases is empty. */
+    /** The answer is as long, up to 10,000 bytes. */
     PING(2, Permission.LOCATE),
 
     WRITE(16, Permission.USE_BLOCKS),

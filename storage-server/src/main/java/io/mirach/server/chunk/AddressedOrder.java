@@ -12,7 +12,7 @@ import java.util.UUID;
  * An order as it travels to a placement group's leader.
  *
  * @param raftGroupId if present, only this Raft group may log the order. A recovery makes another
- *     one. It is one more field in the order's JSON, which nodes of older releases skip.
+ *     one. It is one more field in the order's JSON.
  */
 public record AddressedOrder(GroupOrder order, Optional<UUID> raftGroupId) {
     private record Address(Optional<UUID> raftGroupId) {}

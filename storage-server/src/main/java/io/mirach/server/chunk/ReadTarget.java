@@ -28,12 +28,9 @@ public record ReadTarget(
             return state.chain();
         }
         if (!contentStays && keyTag != VolumeKey.tag(state.volume().key())) {
-            // It would take ciphertext for data. Released clients retry most other codes for ever.
+            // It would take ciphertext for data.
             throw new MirachException(
-                    ErrorCode.CONFLICT,
-                    "this client lacks the data key of "
-                            + volume
-                            + "; encrypted volumes need Mirach 0.6.0 or later");
+                    ErrorCode.CONFLICT, "this client lacks the data key of " + volume);
         }
         List<LayerId> chain = currentChain(tables, state);
         require(chain.isEmpty() ? ErrorCode.UNKNOWN_LAYER : ErrorCode.OK, state);
@@ -61,6 +58,13 @@ public record ReadTarget(
         if (state.volume().slots().version() != 0 && !state.volume().servesAll(slotBits)) {
             require(ErrorCode.WRONG_PG, state);
         }
+    }
+
+    /** For a client that would ask a slot's former group for ever. It retries most other codes. */
+    public static MirachException clientIgnoresMoves() {
+        return new MirachException(
+                ErrorCode.CONFLICT,
+                "this client is older than Mirach 0.6.0, or has used a node that was: upgrade or restart it");
     }
 
     /** Fails if it ends before. */

@@ -10,10 +10,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/**
- * The commands that move slots; from level 6 on. Those without a comment are explained at {@link
- * SlotOrder}.
- */
+/** The commands that move slots. Those without a comment are explained at {@link SlotOrder}. */
 @NullMarked
 public sealed interface SlotCommand {
     record OpenWhole(VolumeId volume, long version, long slotBits, List<ChunkCommand> orders)

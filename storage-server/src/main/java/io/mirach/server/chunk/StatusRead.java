@@ -23,7 +23,9 @@ public record StatusRead(ReadTarget target, BlockStatusRequest request)
         long token = TargetRead.copyToken(machine);
         GroupTables tables = machine.tables();
         VolumeState state = target.state(tables);
-        // Who names no slots may not know that some have left.
+        if (request.slotBits().isEmpty() && state.volume().slots().version() != 0) {
+            throw ReadTarget.clientIgnoresMoves();
+        }
         target.checkSlots(state, request.slotBits().orElse(SlotBits.ALL));
         List<LayerId> chain = target.chain(tables, state);
         List<LayerId> baseChain = baseChain(tables);

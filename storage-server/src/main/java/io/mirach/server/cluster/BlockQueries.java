@@ -4,13 +4,10 @@ import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.LayerId;
-import io.mirach.model.PlacementGroupId;
 import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
-import io.mirach.model.VolumeKey;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
@@ -31,7 +28,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -44,14 +40,9 @@ public final class BlockQueries {
     private static final Duration PEEK_TIMEOUT = Duration.ofSeconds(2);
 
     private final ClusterRouting routing;
-    private final IntSupplier level;
 
-    /**
-     * @param level that is in force, or being raised to
-     */
-    public BlockQueries(ClusterRouting routing, IntSupplier level) {
+    public BlockQueries(ClusterRouting routing) {
         this.routing = routing;
-        this.level = level;
     }
 
     /**
@@ -69,67 +60,29 @@ public final class BlockQueries {
         long end = isBehind ? range.endBlock() : Math.min(range.endBlock(), fromEnd);
         BlockRange asked = new BlockRange(range.firstBlock(), end - range.firstBlock());
         LayerId version = to.map(s -> new LayerId(s.id())).orElse(volume.head());
-        return gather(
-                volume.slots(),
-                volume.extentBytes(),
-                new BlockStatusRequest(
-                        volume.slots().get(0),
-                        volume.id(),
-                        Optional.empty(),
-                        version,
-                        asked,
-                        maxRuns,
-                        /* strict= */ true,
-                        isBehind ? Optional.empty() : Optional.of(new LayerId(from.id())),
-                        OptionalLong.empty()));
-    }
-
-    /** Puts a request to all groups that hold a part of its range, whichever it names. */
-    public CompletableFuture<BlockStatusReply> gather(
-            List<PlacementGroupId> slots, int extentBytes, BlockStatusRequest all) {
-        boolean namesSlots = level.getAsInt() >= ClusterLevel.MOVES;
+        Optional<LayerId> base = isBehind ? Optional.empty() : Optional.of(new LayerId(from.id()));
         List<CompletableFuture<BlockStatusReply>> answers = new ArrayList<>();
-        SlotBits.byGroup(slots, extentBytes, all.range())
-                .forEach(
-                        (group, bits) ->
-                                answers.add(
-                                        ask(
-                                                new BlockStatusRequest(
-                                                        group,
-                                                        all.volume(),
-                                                        all.epoch(),
-                                                        all.layer(),
-                                                        all.range(),
-                                                        all.maxRuns(),
-                                                        all.strict(),
-                                                        all.base(),
-                                                        namesSlots
-                                                                ? OptionalLong.of(bits)
-                                                                : OptionalLong.empty()))));
+        for (var held : SlotBits.byGroup(volume.slots(), volume.extentBytes(), asked).entrySet()) {
+            answers.add(
+                    ask(
+                            new BlockStatusRequest(
+                                    held.getKey(),
+                                    volume.id(),
+                                    Optional.empty(),
+                                    version,
+                                    asked,
+                                    maxRuns,
+                                    /* strict= */ true,
+                                    base,
+                                    OptionalLong.of(held.getValue()))));
+        }
         return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
                         done ->
                                 BlockStatusReply.merge(
-                                        all.range(),
-                                        all.maxRuns(),
+                                        asked,
+                                        maxRuns,
                                         answers.stream().map(Scheduler::join).toList()));
-    }
-
-    /**
-     * Passes a read on to its group's leader; from level 6 on. The caller owns the reply's body.
-     */
-    public CompletableFuture<ByteBuf> relay(ReadRequest request) {
-        return routing.placementGroup(request.placementGroup())
-                .call(
-                        new Query(
-                                Opcode.READ,
-                                () ->
-                                        ReadRequestCodec.encode(
-                                                request,
-                                                true,
-                                                VolumeKey.NO_TAG,
-                                                ByteBufAllocator.DEFAULT)),
-                        TIMEOUT);
     }
 
     /**

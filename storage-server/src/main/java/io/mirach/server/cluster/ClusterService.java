@@ -14,7 +14,6 @@ import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
@@ -111,8 +110,7 @@ public final class ClusterService {
         handlers.put(
                 Opcode.GET_MAP,
                 WaitingReply.ofJson(
-                        GetMap.class,
-                        (caller, request, reply) -> getMap(caller, request, refusals, reply)));
+                        GetMap.class, (caller, request, reply) -> getMap(caller, request, reply)));
         handlers.put(
                 Opcode.GET_HEADS,
                 RequestHandler.ofJson(
@@ -177,17 +175,9 @@ public final class ClusterService {
                 || command instanceof CheckedOrder;
     }
 
-    private CompletableFuture<MapUpdate> getMap(
-            Caller caller, GetMap request, Authenticator.Refusals refusals, WaitingReply reply) {
+    private CompletableFuture<MapUpdate> getMap(Caller caller, GetMap request, WaitingReply reply) {
         return (request.newest() ? meta.ready() : CompletableFuture.completedFuture(null))
                 .thenCompose(ready -> reply.whileWanted(map.poll(caller, request)))
-                .whenComplete(
-                        (answer, failure) -> {
-                            if (FutureFailure.cause(failure) instanceof MirachException refusal
-                                    && refusal.code() == ErrorCode.FORBIDDEN) {
-                                refusals.refused(caller, Opcode.GET_MAP.name(), refusal.code());
-                            }
-                        })
                 .thenApply(answer -> unlessRevoked(caller, answer));
     }
 

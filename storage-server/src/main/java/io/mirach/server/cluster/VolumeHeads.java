@@ -53,7 +53,7 @@ public final class VolumeHeads implements NewHeads {
     record Head(
             VolumeId volume, String name, Optional<Sealing> seal, Optional<Striping> striping) {}
 
-    public record Striping(List<PlacementGroupId> slots, int extentBytes) {}
+    record Striping(List<PlacementGroupId> slots, int extentBytes) {}
 
     /** Volumes that the map does not have are left out. */
     record Answer(List<Head> heads, Optional<Long> mapVersion) {}
@@ -79,25 +79,6 @@ public final class VolumeHeads implements NewHeads {
                                         .filter(seal -> seal.newHead().equals(head))
                                         .findFirst())
                 .exceptionally(unknown -> Optional.empty());
-    }
-
-    /**
-     * By a map that may lag. Fails with WRONG_PG, which clients retry, if that lacks the volume.
-     */
-    public CompletableFuture<Striping> striping(VolumeId volume) {
-        return ask(new Query(List.of(volume), Optional.empty(), Optional.of(true)))
-                .thenApply(
-                        answer ->
-                                answer.heads().stream()
-                                        .flatMap(head -> head.striping().stream())
-                                        .findFirst()
-                                        .orElseThrow(
-                                                () ->
-                                                        new MirachException(
-                                                                ErrorCode.WRONG_PG,
-                                                                "the slots of "
-                                                                        + volume
-                                                                        + " are not known here")));
     }
 
     /**

@@ -232,7 +232,7 @@ public final class Recorder {
         return new Sample.Space(counted, bytes);
     }
 
-    /** Empty if the node is away, or of a release without figures. */
+    /** Empty if the node does not answer. */
     private <T> CompletableFuture<Optional<T>> ask(
             StorageNode node, Opcode opcode, Object query, Class<T> type) {
         return channel.request(

@@ -24,8 +24,7 @@ public record Sample(long first, long last, LoadView total, Space space, byte[] 
     private static final int ROW_BYTES = Long.BYTES + 5 * Float.BYTES;
 
     /**
-     * The live data of all replicas at the end. Releases below level 5 count the files of data
-     * dirs.
+     * The live data of all replicas at the end.
      *
      * @param dirs a hash of what was counted
      */

@@ -112,7 +112,7 @@ public final class ClusterMember implements AutoCloseable {
         this.links = ClusterLinks.open(clusterId, self, map, loops, security, environment);
         opened.push(links::close);
 
-        this.replicas = new ReplicaServices(config, identity::level, links, threads, metrics);
+        this.replicas = new ReplicaServices(config, links, threads, metrics);
         GenerationWatch watch =
                 new GenerationWatch(
                         links.metaGroupId(),
@@ -263,9 +263,6 @@ public final class ClusterMember implements AutoCloseable {
         long leaderVersion = heartbeats.lastAnswer().map(HeartbeatReply::mapVersion).orElse(0L);
         if (hosted.metaLog().isPresent() && membership.isCurrent(topology(), leaderVersion)) {
             return MapFollowing.Need.NOTHING;
-        }
-        if (identity.level() < ClusterLevel.MAP_IN_PARTS) {
-            return MapFollowing.Need.WHOLE_MAP;
         }
         return hosted.awaitsMap() ? MapFollowing.Need.TOPOLOGY_AT_ONCE : MapFollowing.Need.TOPOLOGY;
     }

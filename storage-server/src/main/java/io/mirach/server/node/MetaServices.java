@@ -164,7 +164,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         service,
                         survey,
                         recorder,
-                        new BlockQueries(links.routing(), () -> meta.state().level().inForce()),
+                        new BlockQueries(links.routing()),
                         comparisons,
                         scrubs,
                         leadership,

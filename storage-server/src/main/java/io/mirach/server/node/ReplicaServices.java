@@ -8,7 +8,6 @@ import io.mirach.server.chunk.service.ChunkService;
 import io.mirach.server.chunk.service.LayerReaper;
 import io.mirach.server.chunk.service.LiveBytes;
 import io.mirach.server.chunk.service.PeerRoom;
-import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.VolumeHeads;
 import io.mirach.server.maintenance.Backfills;
@@ -18,7 +17,6 @@ import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.move.MissedMoves;
 import io.mirach.server.move.MoveWorker;
-import io.mirach.server.move.ReleasedReaders;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.dir.DirKeeper;
 import io.mirach.server.node.dir.HostedDir;
@@ -36,7 +34,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
-import java.util.function.IntSupplier;
 
 /**
  * A node's replicas, and what serves, repairs and copies their blocks. Wiring only. Thread-safe.
@@ -54,16 +51,11 @@ final class ReplicaServices {
     private final Digests digests;
     private final LayerReaper reaper;
     private final MoveWorker moves;
-    private final ReleasedReaders releasedReaders;
     // Its state machines call back while it opens.
     private volatile Optional<HostedGroups> groups = Optional.empty();
 
     ReplicaServices(
-            NodeConfig config,
-            IntSupplier level,
-            ClusterLinks links,
-            MemberThreads threads,
-            NodeMetrics metrics) {
+            NodeConfig config, ClusterLinks links, MemberThreads threads, NodeMetrics metrics) {
         this.config = config;
         this.links = links;
         this.threads = threads;
@@ -91,12 +83,6 @@ final class ReplicaServices {
         this.reaper = new LayerReaper(chunks, config.replication().mergeBytesPerSecond());
         this.moves =
                 new MoveWorker(chunks, reaper, new GroupOrders(links.routing()), backfills.limit());
-        this.releasedReaders =
-                new ReleasedReaders(
-                        level,
-                        links.map()::topology,
-                        heads,
-                        new BlockQueries(links.routing(), level));
     }
 
     /**
@@ -174,8 +160,6 @@ final class ReplicaServices {
         handlers.putAll(chunks.handlers(metrics.volumes(links.map(), heads, threads.map)));
         handlers.replaceAll(
                 new MissedMoves(links.map()::topology, heads::liesOutside)::redirecting);
-        handlers.compute(Opcode.READ, (opcode, local) -> releasedReaders.reads(local));
-        handlers.compute(Opcode.BLOCK_STATUS, (opcode, local) -> releasedReaders.statuses(local));
         handlers.putAll(moves.handlers());
         handlers.putAll(new NodeAgent(hosted).handlers());
         handlers.putAll(new StoredCounts(chunks, threads.count, Scheduler::nanoTime).handlers());

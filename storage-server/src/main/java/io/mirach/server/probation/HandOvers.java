@@ -94,21 +94,13 @@ final class HandOvers {
         return all;
     }
 
-    /** An older release knows of none. */
     private CompletableFuture<List<Finding>> findingsOf(UUID peer) {
         List<Finding> absent = List.of(Finding.of(peer, Cause.ABSENT, "gave no answer", ANSWER_MS));
         byte[] question = ProbeMessages.encode(new Probe("", peer, List.of(), false), 0);
         return Scheduler.completeOnTimeout(
                 dir.host()
                         .exchange(peer, question)
-                        .thenApply(
-                                reply ->
-                                        reply.map(
-                                                        bytes ->
-                                                                ProbeMessages.decode(
-                                                                        bytes, Answer.class))
-                                                .map(Answer::findings)
-                                                .orElse(List.of()))
+                        .thenApply(reply -> ProbeMessages.decode(reply, Answer.class).findings())
                         .exceptionally(failure -> absent),
                 absent,
                 ANSWER_MS,

@@ -59,7 +59,6 @@ public final class Probation {
     private volatile Map<UUID, ServingDir> dirs = Map.of();
     private volatile boolean awaitsMap = true;
     private volatile Optional<String> ownCut = Optional.empty();
-    private volatile boolean leaderKnowsRanks = true;
 
     // Guarded by this.
     private final HeardFindings ofProbers = new HeardFindings();
@@ -142,8 +141,7 @@ public final class Probation {
         Ranks ranks = Ranks.of(findings());
         for (ServingDir own : dirs.values()) {
             own.rank(ranks);
-            // An older planner would hand the groups back.
-            if (leaderKnowsRanks && !ranks.against(own.dir.id()).isEmpty()) {
+            if (!ranks.against(own.dir.id()).isEmpty()) {
                 own.handOver(
                         () ->
                                 new HandOvers(own.dir, node.image().get(), ranks, false, own.offers)
@@ -186,10 +184,9 @@ public final class Probation {
     /**
      * The meta leader has answered a heartbeat.
      *
-     * @param findings what it holds against this node's dirs; empty from an older release
+     * @param findings what it holds against this node's dirs
      */
     public void heardLeader(String leader, Optional<List<Finding>> findings) {
-        leaderKnowsRanks = findings.isPresent();
         heard(ofLeaders, leader, findings.orElse(List.of()));
     }
 

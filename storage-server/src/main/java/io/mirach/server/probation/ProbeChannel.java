@@ -27,7 +27,9 @@ interface ProbeChannel {
     Set<ErrorCode> NO_ANSWER =
             Set.of(ErrorCode.UNREACHABLE, ErrorCode.TIMEOUT, ErrorCode.NO_SUCH_NODE);
 
-    /** Fails without an answer. Empty if the node refuses, as an older release does. */
+    /**
+     * Fails without an answer. Empty if the node refuses, or this one has no Raft host to send by.
+     */
     CompletableFuture<Optional<byte[]>> send(Probers.Target to, Network network, byte[] probe);
 
     /**
@@ -53,9 +55,9 @@ interface ProbeChannel {
     }
 
     /** A host whose disk hangs may never end an exchange. The next one may use another host. */
-    private static CompletableFuture<Optional<byte[]>> limited(
-            CompletableFuture<Optional<byte[]>> exchange) {
-        return Scheduler.orTimeout(exchange, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    private static CompletableFuture<Optional<byte[]>> limited(CompletableFuture<byte[]> exchange) {
+        return Scheduler.orTimeout(exchange, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .thenApply(Optional::of);
     }
 
     private static Optional<byte[]> refusal(Throwable failure) {

@@ -12,19 +12,42 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** What one prober has seen of one data dir, and its verdict. Not thread-safe. */
+/**
+ * What one prober has seen of one data dir, and its verdict. A verdict affects the dir's rank only
+ * once a second prober agrees. Not thread-safe.
+ *
+ * <p>The first row that applies is the dir's state:
+ *
+ * <pre>
+ * state      begins when                        ends                     verdict
+ * ---------  ---------------------------------  -----------------------  -----------------
+ * silent     it does not answer on a network    when it answers on both  ABSENT or CUT_OFF
+ *            on which a peer does               networks, or restarts
+ * suspected  it has been slow for 3 s           5 s after the evidence   SLOW_ANSWERS or
+ *                                                                        CATCHING_UP
+ *            a silence ends without a restart                            WAS_SILENT
+ * on a term  a silence has ended so, or it is   with its ProbationTerm   the last one, at
+ *            slow and reports that two probers                           rank RETURNING
+ *            suspect it
+ * restarted  it restarts twice in an hour,      with its ProbationTerm   RESTARTED
+ *            outside of maintenance
+ * doubted    a probe is overdue or slow, here   5 s after the doubt      none; it is probed
+ *            or by the dir's own report                                  more often
+ * sound      otherwise                                                   none
+ * </pre>
+ */
 final class ProbedDir {
     private static final long SLOW_NANOS = Duration.ofMillis(10).toNanos();
     // Few samples of a busy machine differ fivefold by chance, but not for long.
     private static final long SLOW_FOR_NANOS = Duration.ofSeconds(3).toNanos();
     private static final long SILENT_NANOS = ProbePath.SILENT_NANOS;
     private static final long OVERDUE_NANOS = Duration.ofMillis(200).toNanos();
-    // From this overload on, a silence has to be longer in proportion.
+    // Once the peers' probes take this long, the limit for a silence grows in proportion.
     private static final long SILENCE_GROWS_NANOS = Duration.ofMillis(80).toNanos();
-    // Until then a process loads and compiles its code.
+    // A process is slow while it loads and compiles its code; see isCold.
     private static final long YOUNG_MS = 30_000;
     private static final long NEWBORN_MS = 10_000;
-    // So long a suspicion waits for a second prober's.
+    // How long a suspicion lasts, so that a second prober can agree with it.
     private static final long SUSPECTED_MS = 5_000;
     private static final long DOUBTED_NANOS = Duration.ofSeconds(5).toNanos();
 
@@ -78,12 +101,12 @@ final class ProbedDir {
         last = Optional.of(answer);
     }
 
-    /** It runs an older release now, so its silence was a restart. */
+    /** A refusal says nothing of the dir, so it counts as catching up until it answers again. */
     void refused() {
         last = Optional.empty();
     }
 
-    /** One restart in an hour is ordinary, as in an upgrade. It also explains a silence. */
+    /** One restart in an hour is ordinary, as in an upgrade. A restart explains a silence. */
     private void restarted(boolean maintained, long nowNanos) {
         silence = Optional.empty();
         paths.forEach(ProbePath::forgetTimes);
@@ -99,7 +122,10 @@ final class ProbedDir {
         return last.map(Answer::catchingUp).orElse(true);
     }
 
-    /** Whether its delays may be those of a start. Nodes that started together compare sooner. */
+    /**
+     * Whether the dir's start may explain its delays. A prober that started with it is as slow, and
+     * judges it sooner.
+     */
     boolean isCold(long probersAgeMs) {
         long ageMs = last.map(Answer::ageMs).orElse(0L);
         return ageMs < (probersAgeMs - ageMs < NEWBORN_MS ? NEWBORN_MS : YOUNG_MS);
@@ -118,7 +144,10 @@ final class ProbedDir {
                 || (last.filter(Answer::doubted).isPresent() && silence.isEmpty());
     }
 
-    /** Also while it serves out a term: among three nodes there is no other to compare with. */
+    /**
+     * Whether other dirs may be compared with this one. A dir that only serves out a term
+     * qualifies, since a cluster of three nodes has no other.
+     */
     boolean canWitness(long nowNanos) {
         return verdict(nowNanos).stream().allMatch(held -> held.rank().isBetterThan(Rank.SLOW));
     }
@@ -157,11 +186,13 @@ final class ProbedDir {
         }
         if (silence.isPresent() && !isCatchingUp()) {
             evidence = Optional.of(new Evidence(Cause.WAS_SILENT, silence.get().text(), nowNanos));
-            // Alone, this verdict does nothing; and the dir cannot have confirmed it.
+            // The term begins unconfirmed, since a silent dir cannot report that probers agree. It
+            // still takes a second prober to lower the rank.
             faults.extend(nowNanos);
         }
         silence = Optional.empty();
-        // The peers keep their worst samples, which excuse this dir's too.
+        // This dir's mean leaves out its worst sample. The peers' means keep theirs, so pauses that
+        // hit all nodes convict none.
         List<Delay> delays = delays(peers, mean, rough, nowNanos);
         slowSinceNanos =
                 delays.isEmpty()
@@ -186,17 +217,26 @@ final class ProbedDir {
         return stretched(SILENT_NANOS, overloadNanos(peers, nowNanos), SILENCE_GROWS_NANOS);
     }
 
-    /** A silence of all dirs. It is longer than one's, since no second prober has to agree. */
+    /**
+     * How long all dirs must be silent before the prober takes itself for cut off. That is longer
+     * than for one dir, since no second prober has to agree.
+     */
     static long ownCutNanos(List<ProbedDir> all, long nowNanos) {
         return silenceLimitNanos(all, nowNanos) * 3 / 2;
     }
 
-    /** Where all nodes are overloaded, their times differ much by chance, and none has room. */
+    /**
+     * Raises a limit under overload. Overloaded nodes differ much by chance, and none could take
+     * over more groups.
+     */
     private static long stretched(long nanos, long overloadNanos, long fromNanos) {
         return (long) (nanos * Math.max(1, (double) overloadNanos / fromNanos));
     }
 
-    /** Counts only while a peer answers on that network. Otherwise this prober may be the fault. */
+    /**
+     * A silence counts only while a peer answers on that network. Otherwise the fault may be the
+     * prober's.
+     */
     private static long silentNanos(ProbePath path, List<ProbedDir> peers) {
         return peers.stream()
                 .mapToLong(peer -> path.silentNanosBeside(peer.path(path.network)))
@@ -220,7 +260,7 @@ final class ProbedDir {
                 : new Evidence(Cause.ABSENT, "gave no answer for " + seconds + " s", nowNanos);
     }
 
-    /** Whether it has kept answering on the other network while it was silent on this one. */
+    /** Whether the dir has kept answering on the other network while it was silent on this one. */
     boolean answersOnlyBeside(Network network, long forNanos, long nowNanos) {
         ProbePath path = path(network);
         ProbePath other = paths.get(1 - paths.indexOf(path));
@@ -229,7 +269,7 @@ final class ProbedDir {
                 && path.silentNanosBeside(other) >= forNanos;
     }
 
-    /** Where a measure of its round trips is much worse than its peers'. */
+    /** The paths and probe sizes at which the dir's round trips are much longer than its peers'. */
     private List<Delay> delays(
             List<ProbedDir> peers, Measure measure, Measure ofPeers, long nowNanos) {
         List<Delay> delays = new ArrayList<>();
@@ -255,7 +295,10 @@ final class ProbedDir {
         return delays;
     }
 
-    /** Terms that one prober gave for chance delays would grow, and in the end meet another's. */
+    /**
+     * Records a delay. It extends the term only if the dir reports that probers agree. Otherwise
+     * chance delays would lengthen each prober's term, until two overlap and convict a sound dir.
+     */
     private void suspect(String text, long nowNanos) {
         Cause cause = isCatchingUp() ? Cause.CATCHING_UP : Cause.SLOW_ANSWERS;
         evidence = Optional.of(new Evidence(cause, text, nowNanos));

@@ -30,9 +30,11 @@ import io.mirach.protocol.cluster.SlotOrder;
 import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
+import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.BlockStatusRequestCodec;
 import io.mirach.protocol.data.ReadReply;
 import io.mirach.protocol.data.ReadReplyCodec;
+import io.mirach.protocol.data.ReadRequest;
 import io.mirach.protocol.data.ReadRequestCodec;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.WriteRequestCodec;
@@ -52,6 +54,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -88,6 +91,42 @@ class ChunkServiceTest {
     @AfterEach
     void close() {
         served.close();
+    }
+
+    /** It would ask a slot's former group for ever, so the refusal precedes all routing. */
+    @Test
+    void aSnapshotReaderThatIgnoresMovesIsRefusedAlsoWhereItsGroupIsNot() {
+        PlacementGroupId elsewhere = new PlacementGroupId(99);
+        ByteBuf read =
+                ReadRequestCodec.encode(
+                        new ReadRequest(
+                                elsewhere, VOLUME, Optional.empty(), Commands.HEAD, 0, 1, false),
+                        ByteBufAllocator.DEFAULT);
+        assertThat(refusal(Opcode.READ, read.copy())).isEqualTo(ErrorCode.NO_SUCH_PLACEMENT_GROUP);
+        assertThat(refusal(Opcode.READ, read.setByte(read.writerIndex() - 1, 0)))
+                .isEqualTo(ErrorCode.CONFLICT);
+
+        BlockStatusRequest status =
+                new BlockStatusRequest(
+                        elsewhere,
+                        VOLUME,
+                        Optional.empty(),
+                        Commands.HEAD,
+                        new BlockRange(0, 1),
+                        1,
+                        false,
+                        Optional.empty(),
+                        OptionalLong.empty());
+        assertThat(
+                        refusal(
+                                Opcode.BLOCK_STATUS,
+                                BlockStatusRequestCodec.encode(status, ByteBufAllocator.DEFAULT)))
+                .isEqualTo(ErrorCode.CONFLICT);
+    }
+
+    private ErrorCode refusal(Opcode opcode, ByteBuf body) {
+        return failure(
+                service.handlers(VolumeTimes.NONE).get(opcode).handle(Caller.anyone(""), body));
     }
 
     @Test

@@ -445,7 +445,7 @@ class SlotMoveTest extends TwoGroups {
         assertThat(status(target, OptionalLong.of(0b110)))
                 .containsExactly(new BlockRange(BLOCK, 1));
         assertRefused(ErrorCode.WRONG_PG, () -> status(source, OptionalLong.of(0b011)));
-        assertRefused(ErrorCode.WRONG_PG, () -> status(source, OptionalLong.empty()));
+        assertRefused(ErrorCode.CONFLICT, () -> status(source, OptionalLong.empty()));
     }
 
     @Test

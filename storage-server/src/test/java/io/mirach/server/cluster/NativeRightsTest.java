@@ -30,6 +30,7 @@ import io.mirach.protocol.cluster.Complaint;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.GetMap;
+import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.ReservationChange;
 import io.mirach.protocol.cluster.Reserve;
 import io.mirach.protocol.cluster.TakeOver;
@@ -291,16 +292,16 @@ class NativeRightsTest {
     }
 
     @Test
-    void aRefusalOfTheWholeMapIsNoted() {
-        assertThat(ask(Caller.anyone(""), Opcode.GET_MAP, GetMap.poll(0, 0)))
-                .isEqualTo(ErrorCode.OK);
-        assertThat(ask(GATEWAY, Opcode.GET_MAP, GetMap.poll(0, 0))).isEqualTo(ErrorCode.FORBIDDEN);
-        assertThat(noted).containsExactly("GET_MAP");
-    }
-
-    @Test
     void anAbandonedRequestStopsWaitingAndItsOrderStands() {
-        abandon(Opcode.GET_MAP, GetMap.poll(map.image().version(), 60_000));
+        abandon(
+                Opcode.GET_MAP,
+                new GetMap(
+                        map.image().version(),
+                        60_000,
+                        false,
+                        MapScope.TOPOLOGY,
+                        Optional.empty(),
+                        Optional.empty()));
         abandon(Opcode.ATTACH, attachAs("hv"));
         assertThat(map.image().accessTo(VM).held()).hasSize(1);
         abandon(Opcode.DETACH, new DetachRequest(VM, new Epoch(1), "secret"));

@@ -134,12 +134,6 @@ class HandOversTest {
         assertThat(done).isCompleted();
     }
 
-    @Test
-    void aFollowerOfAnOlderReleaseCountsAsSound() {
-        leader.answers.put(dir(2), CompletableFuture.completedFuture(Optional.empty()));
-        assertSpread(handOver(SLOW));
-    }
-
     /**
      * @param makeUnfit gets the number of a node
      */
@@ -164,7 +158,7 @@ class HandOversTest {
 
     @Test
     void anAbsentFollowerNeverSucceeds() {
-        CompletableFuture<Optional<byte[]>> refused =
+        CompletableFuture<byte[]> refused =
                 CompletableFuture.failedFuture(new IOException("connection refused"));
         assertNeverSucceeds(node -> leader.answers.put(dir(node), refused));
     }

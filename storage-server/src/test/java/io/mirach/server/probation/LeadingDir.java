@@ -35,7 +35,7 @@ final class LeadingDir implements OwnDir {
     final Set<UUID> voters = new HashSet<>(Set.of(dir(1), dir(2), dir(3)));
     // What the followers say of themselves, unless they have another answer.
     final List<Finding> ofFollowers = new ArrayList<>();
-    final Map<UUID, CompletableFuture<Optional<byte[]>>> answers = new HashMap<>();
+    final Map<UUID, CompletableFuture<byte[]>> answers = new HashMap<>();
     CompletableFuture<Void> transfer = CompletableFuture.completedFuture(null);
     // The successor of each group.
     final Map<Integer, Integer> offers = new TreeMap<>();
@@ -78,9 +78,9 @@ final class LeadingDir implements OwnDir {
                         });
     }
 
-    private CompletableFuture<Optional<byte[]>> exchange(UUID peer, byte[] probe) {
+    private CompletableFuture<byte[]> exchange(UUID peer, byte[] probe) {
         return answers.getOrDefault(
-                peer, CompletableFuture.completedFuture(Optional.of(answerOfFollower(probe))));
+                peer, CompletableFuture.completedFuture(answerOfFollower(probe)));
     }
 
     private ReplicatedLog<?> log(UUID group) {

@@ -52,8 +52,8 @@ class ProbationTest {
                 Unpooled.wrappedBuffer(dir.answerOfFollower(ProbeChannel.take(probe))));
     }
 
-    private void hearLeader(boolean older) {
-        probation.heardLeader("node-2", older ? Optional.empty() : Optional.of(List.of()));
+    private void hearLeader() {
+        probation.heardLeader("node-2", Optional.of(List.of()));
     }
 
     private void hearVerdict(String prober) {
@@ -83,7 +83,7 @@ class ProbationTest {
                 .containsExactly(Cause.STARTING);
 
         awaitsMap = false;
-        hearLeader(false);
+        hearLeader();
         clock.passMs(0);
         assertThat(rank(PG1)).isEqualTo(Rank.SOUND);
         assertThat(probation.report().own()).isEmpty();
@@ -111,24 +111,9 @@ class ProbationTest {
     }
 
     @Test
-    void whileAnOlderReleaseLeadsTheMetaGroupADirStandsLastButHandsNothingOver() {
+    void aNodeThatStopsHandsOver() {
         awaitsMap = false;
-        hearLeader(true);
-        hearVerdict("node-2");
-        hearVerdict("node-3");
-        clock.passMs(10_000);
-        assertThat(rank(PG1)).isEqualTo(Rank.SLOW);
-        assertThat(dir.offers).isEmpty();
-
-        hearLeader(false);
-        clock.passMs(2_000);
-        assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
-    }
-
-    @Test
-    void aNodeThatStopsHandsOverUnderAnOlderReleaseToo() {
-        awaitsMap = false;
-        hearLeader(true);
+        hearLeader();
 
         assertThat(probation.leave()).isCompleted();
         assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);

@@ -215,17 +215,17 @@ class ProberTest {
     }
 
     @Test
-    void anOlderReleaseGivesNoEvidence() {
-        cluster.nodes.get(0).older = true;
+    void aRefusalGivesNoEvidence() {
+        cluster.nodes.get(0).refuses = true;
         fault((from, to, network, bytes) -> 50);
         cluster.pass(60);
         assertThat(cluster.nodes.get(1).prober.verdicts()).isEmpty();
     }
 
     @Test
-    void aNodeThatGoesBackToAnOlderReleaseWasNotSilent() {
+    void aNodeThatRefusesAfterASilenceCountsAsRestarted() {
         beSilent(8);
-        cluster.nodes.get(0).older = true;
+        cluster.nodes.get(0).refuses = true;
         cluster.pass(8);
         assertThat(cluster.nodes.get(1).prober.verdicts()).isEmpty();
     }

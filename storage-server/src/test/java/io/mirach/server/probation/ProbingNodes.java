@@ -33,7 +33,7 @@ final class ProbingNodes {
         long doubtedUntilNanos;
         long bytesPerSecond;
         boolean backfilled;
-        boolean older;
+        boolean refuses;
         boolean maintained;
 
         Node(int number, int count, boolean zoned) {
@@ -133,7 +133,7 @@ final class ProbingNodes {
                     millis,
                     () ->
                             answer.complete(
-                                    to.older ? Optional.empty() : Optional.of(to.answer(probe))));
+                                    to.refuses ? Optional.empty() : Optional.of(to.answer(probe))));
         }
         return answer;
     }

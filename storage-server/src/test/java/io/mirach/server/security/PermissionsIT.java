@@ -38,7 +38,6 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.Opcode;
-import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.BlockStatusRequestCodec;
@@ -358,8 +357,6 @@ class PermissionsIT {
                                                                             diff,
                                                                             ByteBufAllocator
                                                                                     .DEFAULT)))))
-                    .isEqualTo(ErrorCode.FORBIDDEN);
-            assertThat(codeOf(() -> done(caller.ask(Opcode.GET_MAP, GetMap.poll(0, 0)))))
                     .isEqualTo(ErrorCode.FORBIDDEN);
         }
         assertThat(read(held, 0)).isEqualTo(1);

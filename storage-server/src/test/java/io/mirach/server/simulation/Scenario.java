@@ -74,8 +74,6 @@ final class Scenario {
         if (cluster.isEncrypted) {
             cluster.secure();
             awaitRestAfter(keys::encrypt);
-        } else {
-            cluster.network.makeReleased("g2");
         }
         List<Guest> guests = List.of(new Guest(cluster, "g1"), new Guest(cluster, "g2"));
         acceptor = Optional.of(new Acceptor(cluster, guests.get(0), owner));

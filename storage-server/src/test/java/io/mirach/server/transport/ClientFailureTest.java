@@ -107,12 +107,12 @@ class ClientFailureTest extends ClientOnFakeCluster {
     }
 
     @Test
-    void aReservationCommandThatNodesDoNotKnowIsNotRetried() {
-        RoutedRequest reserve =
+    void anArrivalThatNodesDoNotKnowIsNotRetried() {
+        RoutedRequest arrival =
                 new RoutedRequest() {
                     @Override
                     public Opcode opcode() {
-                        return Opcode.RESERVE;
+                        return Opcode.ARRIVE;
                     }
 
                     @Override
@@ -127,7 +127,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
                     new ClusterRouting(
                             cluster::image, fresh, cluster.loops.next(), RoutingConfig.DEFAULT);
             assertFails(
-                    routing.meta().call(reserve, Duration.ofSeconds(20)),
+                    routing.meta().call(arrival, Duration.ofSeconds(20)),
                     ErrorCode.UNSUPPORTED_VERSION);
         }
     }

@@ -29,9 +29,9 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.AttachRequest;
-import io.mirach.protocol.cluster.ClusterDelta;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.GetMap;
+import io.mirach.protocol.cluster.MapPart;
 import io.mirach.protocol.cluster.MapUpdate;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
@@ -392,9 +392,7 @@ final class FakeCluster implements AutoCloseable {
         CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
         Runnable answer =
                 () -> {
-                    ByteBuf update =
-                            JsonBody.encode(
-                                    updateFrom(request.knownVersion()), ByteBufAllocator.DEFAULT);
+                    ByteBuf update = JsonBody.encode(answerTo(request), ByteBufAllocator.DEFAULT);
                     if (!reply.complete(update)) {
                         update.release();
                     }
@@ -410,20 +408,13 @@ final class FakeCluster implements AutoCloseable {
         return reply;
     }
 
-    private synchronized MapUpdate updateFrom(long known) {
-        if (image.version() <= known) {
-            return new MapUpdate(
-                    image.version(), Optional.empty(), Optional.empty(), Optional.empty());
-        }
-        ClusterImage from = history.get(known);
-        return from == null
-                ? new MapUpdate(
-                        image.version(), Optional.of(image), Optional.empty(), Optional.empty())
-                : new MapUpdate(
-                        image.version(),
-                        Optional.empty(),
-                        Optional.of(ClusterDelta.between(from, image)),
-                        Optional.empty());
+    private synchronized MapUpdate answerTo(GetMap request) {
+        Optional<ClusterImage> known = Optional.ofNullable(history.get(request.knownVersion()));
+        return new MapUpdate(
+                image.version(),
+                image.version() < request.knownVersion()
+                        ? Optional.empty()
+                        : Optional.of(MapPart.answering(Caller.anyone(""), request, known, image)));
     }
 
     private ClusterImage firstImage(long volumeBytes) {

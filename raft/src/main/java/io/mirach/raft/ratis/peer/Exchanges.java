@@ -31,15 +31,14 @@ public final class Exchanges {
         this.newLink = newLink;
     }
 
-    public CompletableFuture<Optional<byte[]>> ask(UUID peer, byte[] message) {
+    public CompletableFuture<byte[]> ask(UUID peer, byte[] message) {
         Optional<HostPort> address = addresses.apply(peer);
         if (closed || address.isEmpty()) {
             return CompletableFuture.failedFuture(new IOException("no way to peer " + peer));
         }
         PeerLink link = links.computeIfAbsent(peer, id -> newLink.apply(id, address.get()));
         link.address(address.get());
-        return link.callIfKnown(PeerFrame.EXCHANGE, wrap(message))
-                .thenApply(reply -> reply.map(Exchanges::unwrap));
+        return link.call(PeerFrame.EXCHANGE, wrap(message)).thenApply(Exchanges::unwrap);
     }
 
     public void answerBy(UnaryOperator<byte[]> answer) {

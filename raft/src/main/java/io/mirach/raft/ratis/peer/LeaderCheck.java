@@ -22,9 +22,7 @@ record LeaderCheck(UUID peer, PeerLink link, VoteGuard.Replicas replicas) {
         ifUnanswered(group, () -> ifUnanswered(group, () -> replicas.leaderGone(peer)));
     }
 
-    /**
-     * Any request would do. This one changes nothing, and the link keeps it from older releases.
-     */
+    /** Any request would do. This one changes nothing. */
     private void ifUnanswered(UUID group, Runnable then) {
         RaftRpcRequestProto header =
                 RaftRpcRequestProto.newBuilder()
@@ -32,7 +30,7 @@ record LeaderCheck(UUID peer, PeerLink link, VoteGuard.Replicas replicas) {
                         .setRaftGroupId(
                                 ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.valueOf(group)))
                         .build();
-        link.callIfKnown(PeerFrame.HISTORY, header)
+        link.call(PeerFrame.HISTORY, header)
                 .whenComplete(
                         (history, failure) -> {
                             if (failure != null

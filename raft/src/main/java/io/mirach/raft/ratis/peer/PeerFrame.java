@@ -36,7 +36,8 @@ final class PeerFrame {
     static final byte HELLO = 0x4d;
 
     /**
-     * Body: one byte, the newest kind of request that the host answers; see {@link #newestKind}.
+     * Body: one byte, the newest kind of request that the host answers. That of 0.6.0 is {@link
+     * #EXCHANGE}.
      */
     static final byte WELCOME = 1;
 
@@ -53,7 +54,7 @@ final class PeerFrame {
     /** Asks for a replica's {@link History}. */
     static final byte HISTORY = 0x14;
 
-    /** Request and reply are {@link #PADDING}, or {@link #NOTHING}. Older releases always pad. */
+    /** Request and reply are {@link #PADDING}, or {@link #NOTHING}. */
     static final byte PROBE = 0x15;
 
     /** Request and reply are the bytes of {@link Exchanges}. */
@@ -72,7 +73,7 @@ final class PeerFrame {
     /** Body: {@link #BACKLOG_REFUSED}, or UTF-8 text that is only logged. */
     static final byte FAILED = 0x21;
 
-    /** A code, and no message: release 0.5.0 sends and expects these bytes. */
+    /** A code, and no message: peers compare these bytes. */
     private static final String BACKLOG_REFUSED =
             "java.io.IOException: no disk space to catch up by the log";
 
@@ -122,11 +123,6 @@ final class PeerFrame {
 
     static ByteBuf welcome(ByteBufAllocator allocator) {
         return header(allocator, WELCOME, VERSION, 1).writeByte(STANDING);
-    }
-
-    /** Decodes the body of {@link #WELCOME}. Older releases send nothing, or the byte 1. */
-    static byte newestKind(byte[] welcome) {
-        return welcome.length == 0 ? NOTIFY_SNAPSHOT : (byte) Math.max(PROBE, welcome[0]);
     }
 
     private static ByteBuf header(ByteBufAllocator allocator, byte kind, long call, int size) {

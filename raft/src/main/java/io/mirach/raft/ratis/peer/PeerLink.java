@@ -150,7 +150,7 @@ final class PeerLink {
         return ask(answer -> sendOrFail(kind, request, answer));
     }
 
-    /** As {@link #call}; empty from a peer of an older release. */
+    /** As {@link #call}; empty from a peer that does not know the kind. */
     CompletableFuture<Optional<byte[]>> callIfKnown(byte kind, MessageLite request) {
         return ask(answer -> {
                     if (isUp() && kind > newestKind) {
@@ -241,7 +241,7 @@ final class PeerLink {
         waiting.put(call, answer);
         // First, since writing may let other users send.
         Optional<UnreadBytes.Mark> mark =
-                probes() ? unread.sent(request.getSerializedSize(), now) : Optional.empty();
+                replicates ? unread.sent(request.getSerializedSize(), now) : Optional.empty();
         writer.write(PeerFrame.encode(channel.alloc(), kind, call, request));
         if (mark.isPresent() && isUp()) {
             sendMark(mark.get());
@@ -314,7 +314,7 @@ final class PeerLink {
         unread = new UnreadBytes();
         backoffMillis = MIN_BACKOFF_MILLIS;
         silentSince = System.nanoTime();
-        if (probes()) {
+        if (replicates) {
             probe();
         } else {
             works();
@@ -326,12 +326,8 @@ final class PeerLink {
         turns.call();
     }
 
-    private boolean probes() {
-        return replicates && newestKind >= PeerFrame.PROBE;
-    }
-
     private boolean isProbeDue() {
-        return probes() && !probing && System.nanoTime() - probedNanos > PROBE_NANOS;
+        return replicates && !probing && System.nanoTime() - probedNanos > PROBE_NANOS;
     }
 
     private void probe() {
@@ -440,8 +436,11 @@ final class PeerLink {
             if (kind != PeerFrame.WELCOME || call != PeerFrame.VERSION) {
                 throw new ProtocolException("it does not speak version " + PeerFrame.VERSION);
             }
+            if (body.length == 0 || body[0] < PeerFrame.EXCHANGE) {
+                throw new ProtocolException("it runs a release older than 0.6.0");
+            }
             greeted = true;
-            newestKind = PeerFrame.newestKind(body);
+            newestKind = body[0];
             allow(settings.maxMessageBytes());
             up();
         }

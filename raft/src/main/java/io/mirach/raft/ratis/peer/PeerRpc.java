@@ -226,15 +226,13 @@ final class PeerRpc implements RaftServerRpc {
             // By the time it answers, the voter may have entries that this history lacks.
             throw new IOException("the election in " + group + " is over");
         }
-        Optional<byte[]> told = await(header, link -> link.callIfKnown(PeerFrame.HISTORY, header));
-        if (told.isPresent()) {
-            UUID voter = UUID.fromString(header.getReplyId().toStringUtf8());
-            History voters = History.decode(told.get());
-            boolean contradicts = own.contradicts(voters);
-            settings.histories().compared(group, voter, voters, contradicts);
-            if (contradicts) {
-                throw new IOException("peer " + voter + " has another history of " + group);
-            }
+        UUID voter = UUID.fromString(header.getReplyId().toStringUtf8());
+        History voters =
+                History.decode(await(header, link -> link.call(PeerFrame.HISTORY, header)));
+        boolean contradicts = own.contradicts(voters);
+        settings.histories().compared(group, voter, voters, contradicts);
+        if (contradicts) {
+            throw new IOException("peer " + voter + " has another history of " + group);
         }
     }
 
@@ -246,14 +244,13 @@ final class PeerRpc implements RaftServerRpc {
                         .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group))
                         .build();
         return link(follower)
-                .callIfKnown(PeerFrame.HISTORY, header)
+                .call(PeerFrame.HISTORY, header)
                 .thenApplyAsync(
                         told -> {
                             try {
-                                return told.isPresent()
-                                        && settings.histories()
-                                                .of(group.getUuid())
-                                                .contradicts(History.decode(told.get()));
+                                return settings.histories()
+                                        .of(group.getUuid())
+                                        .contradicts(History.decode(told));
                             } catch (IOException e) {
                                 throw new CompletionException(e);
                             }

@@ -8,12 +8,15 @@ import io.mirach.raft.RaftMemory;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.BytesValue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How much a link lets wait for its socket; on a channel in memory, whose clock stands. */
 class PeerLinkTest {
@@ -25,6 +28,10 @@ class PeerLinkTest {
     @AfterEach
     void close() {
         channel.finishAndReleaseAll();
+    }
+
+    private PeerLink connect() {
+        return connect(Character.toString(PeerFrame.EXCHANGE));
     }
 
     private PeerLink connect(String welcome) {
@@ -52,7 +59,7 @@ class PeerLinkTest {
                         channel.eventLoop(),
                         new Bootstrap().channelFactory(factory).disableResolver(),
                         true);
-        link.callIfKnown(PeerFrame.HISTORY, PeerFrame.PADDING);
+        link.call(PeerFrame.HISTORY, PeerFrame.PADDING);
         channel.runPendingTasks();
         channel.writeInbound(
                 PeerFrame.text(channel.alloc(), PeerFrame.WELCOME, PeerFrame.VERSION, welcome));
@@ -79,8 +86,7 @@ class PeerLinkTest {
 
     @Test
     void lessMayWaitTheMoreReplicasTheNodeHas() {
-        // As an older release greets: no probe waits for an answer.
-        PeerLink link = connect("");
+        PeerLink link = connect();
         assertThat(bytesUntilFull(link)).isEqualTo(2 << 20);
         openReplicas(16);
         assertThat(bytesUntilFull(link)).isEqualTo(256 << 10);
@@ -88,10 +94,23 @@ class PeerLinkTest {
         assertThat(bytesUntilFull(link)).isEqualTo(64 << 10);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\1"})
+    void aPeerOlderThan060IsNotLinked(String welcome) {
+        assertThat(connect(welcome).isUp()).isFalse();
+    }
+
+    @Test
+    void aPeerOf060IsNotAskedForItsStanding() {
+        var standing = connect().callIfKnown(PeerFrame.STANDING, PeerFrame.NOTHING);
+        channel.runPendingTasks();
+        assertThat(standing).isCompletedWithValue(Optional.empty());
+    }
+
     /** The turn would end with it, and nobody would call the senders that wait behind it. */
     @Test
     void anErrorInASendersTurnEndsTheConnection() {
-        PeerLink link = connect("\1");
+        PeerLink link = connect();
         link.call(PeerFrame.APPEND, BytesValue.of(ByteString.copyFrom(new byte[3 << 20])));
         channel.runPendingTasks();
         PeerLink.User failing =

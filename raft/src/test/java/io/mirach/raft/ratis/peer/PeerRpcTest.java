@@ -276,9 +276,10 @@ class PeerRpcTest {
                                             .readFully(new byte[13 + PeerFrame.HELLO_BYTES]);
                                     DataOutputStream out =
                                             new DataOutputStream(socket.getOutputStream());
-                                    out.writeInt(9);
+                                    out.writeInt(10);
                                     out.writeByte(PeerFrame.WELCOME);
                                     out.writeLong(PeerFrame.VERSION);
+                                    out.writeByte(PeerFrame.EXCHANGE);
                                     done.await();
                                 } catch (IOException | InterruptedException e) {
                                     throw new IllegalStateException(e);

@@ -320,10 +320,8 @@ public final class LeaderRouter {
             fail(call, failure);
             return;
         }
-        // Any node that lacks it shows that the cluster's level is too low.
-        if (e.code() == ErrorCode.UNSUPPORTED_VERSION
-                && (call.request.opcode() == Opcode.RESERVE
-                        || call.request.opcode() == Opcode.ARRIVE)) {
+        // Any node that lacks ARRIVE shows that the cluster's level is too low.
+        if (e.code() == ErrorCode.UNSUPPORTED_VERSION && call.request.opcode() == Opcode.ARRIVE) {
             fail(call, e);
             return;
         }

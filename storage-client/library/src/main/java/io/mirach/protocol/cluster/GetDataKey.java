@@ -4,7 +4,7 @@ import io.mirach.model.VolumeId;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
-/** Asks the meta leader for the data key of an encrypted volume; from level 6 on. */
+/** Asks the meta leader for the data key of an encrypted volume. */
 @NullMarked
 public record GetDataKey(VolumeId volume) {
     public GetDataKey {

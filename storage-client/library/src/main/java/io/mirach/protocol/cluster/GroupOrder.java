@@ -51,7 +51,7 @@ public sealed interface GroupOrder
      *     on
      * @param parent of a clone: the snapshot of another volume that the first layer rests on
      * @param base what the first layer rests on in a group that missed a rollback before it
-     * @param key of an encrypted volume; from level 6 on
+     * @param key of an encrypted volume
      */
     record OpenVolume(
             PlacementGroupId placementGroup,
@@ -66,9 +66,6 @@ public sealed interface GroupOrder
             implements GroupOrder {
         public OpenVolume {
             slots = List.copyOf(slots);
-            // Absent from what releases without clones and rollback say.
-            parent = Objects.requireNonNullElse(parent, Optional.empty());
-            base = Objects.requireNonNullElse(base, Optional.empty());
         }
     }
 
@@ -103,10 +100,6 @@ public sealed interface GroupOrder
             long snapshotId,
             Optional<Base> base)
             implements GroupOrder {
-        public SealLayer {
-            // Absent from what releases without rollback say.
-            base = Objects.requireNonNullElse(base, Optional.empty());
-        }
 
         public static SealLayer of(PlacementGroupId group, VolumeId volume, Sealing sealing) {
             return new SealLayer(

@@ -7,7 +7,7 @@ import java.util.UUID;
  * Answers {@link LeaseClaims}.
  *
  * @param groups that were confirmed
- * @param gate of the data dir that was asked, for all its groups; OPEN or FULL below level 5
+ * @param gate of the data dir that was asked, for all its groups
  */
 public record LeaseConfirmations(Set<UUID> groups, WriteGate gate) {
     public LeaseConfirmations {

@@ -39,13 +39,13 @@ public record MapPart(
     }
 
     /**
-     * The answer to a request with a scope.
+     * The answer to a request.
      *
      * @param known the whole map at the asker's version, if it is remembered
      */
     public static MapPart answering(
             Caller caller, GetMap request, Optional<ClusterImage> known, ClusterImage now) {
-        MapScope scope = request.scope().orElseThrow();
+        MapScope scope = request.scope();
         ClusterImage before = known.orElseGet(now::topology);
         NavigableSet<VolumeId> had =
                 request.knownScope()

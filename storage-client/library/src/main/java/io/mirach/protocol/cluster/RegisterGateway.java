@@ -17,7 +17,6 @@ import java.util.OptionalInt;
  * @param level the highest that the sender can work at; empty for 0
  * @param plainClients how many NBD clients on other hosts it serves without TLS; empty for none
  * @param stalls empty if there are none
- * @param run empty from older releases
  */
 public record RegisterGateway(
         Gateway gateway,
@@ -41,7 +40,5 @@ public record RegisterGateway(
                 "the list of NVMe URIs", String.join(" ", gateway.nvmeUris()), MAX_URIS_CHARS);
         gateway.nvmeUris().forEach(NvmeAddress::parse);
         ended = List.copyOf(ended);
-        // Gateways of before do not tell.
-        httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
     }
 }

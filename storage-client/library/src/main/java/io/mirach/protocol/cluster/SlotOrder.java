@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * An order about which slots a group serves; from level 6 on. Each names a version of the cluster
- * map, and a move is named by the version that began it. A volume keeps the highest one as its
- * placement version, so late orders change nothing.
+ * An order about which slots a group serves. Each names a version of the cluster map, and a move is
+ * named by the version that began it. A volume keeps the highest one as its placement version, so
+ * late orders change nothing.
  */
 @NullMarked
 public sealed interface SlotOrder extends GroupOrder {

@@ -18,7 +18,7 @@ import java.util.UUID;
  * @param host the gateway's own host name, for people
  * @param ownerSecret as in {@link AttachRequest}
  * @param place see {@link GatewayRun#place}
- * @param level of the gateway's release; those of level 4 do not tell
+ * @param level the highest that the gateway can work at
  */
 public record TakeOver(
         VolumeId volume,

@@ -16,8 +16,8 @@ import java.util.OptionalLong;
  * @param epoch as in {@link ReadRequest}, but the head needs none either: the answer says nothing
  *     of what is in the blocks
  * @param base the snapshot to compare with, of this volume or of another one of the group
- * @param slotBits the slots to answer for, which the group must all serve. Releases below level 6
- *     name none
+ * @param slotBits the slots to answer for, which the group must all serve. Clients older than 0.6.0
+ *     name none, nor does one of 0.6.0 that has met an older node
  */
 public record BlockStatusRequest(
         PlacementGroupId placementGroup,

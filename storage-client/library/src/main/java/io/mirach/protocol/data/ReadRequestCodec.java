@@ -21,7 +21,8 @@ import java.util.Optional;
  * u64 volume, u64 epoch (0 for a snapshot), u64 layer
  * u64 first block
  * u32 block count, 1 to 256
- * u8  flags: bit 0: strict, bit 1: the sender follows slots that move, bit 2: a tag follows
+ * u8  flags: bit 0: strict, bit 1: of a snapshot, by a sender that follows moving slots,
+ *      bit 2: a tag follows
  * u64 the tag of the data key, for a snapshot of an encrypted volume; see {@link VolumeKey#tag}
  * </pre>
  */
@@ -35,14 +36,10 @@ public final class ReadRequestCodec {
     private ReadRequestCodec() {}
 
     public static ByteBuf encode(ReadRequest request, ByteBufAllocator allocator) {
-        return encode(request, false, VolumeKey.NO_TAG, allocator);
+        return encode(request, VolumeKey.NO_TAG, allocator);
     }
 
-    /**
-     * @param follows see {@link #mayNeedRelay}. Nodes below level 6 refuse it with MALFORMED
-     */
-    public static ByteBuf encode(
-            ReadRequest request, boolean follows, long keyTag, ByteBufAllocator allocator) {
+    public static ByteBuf encode(ReadRequest request, long keyTag, ByteBufAllocator allocator) {
         boolean keyed = keyTag != VolumeKey.NO_TAG;
         ByteBuf body =
                 allocator
@@ -56,7 +53,7 @@ public final class ReadRequestCodec {
                         .writeInt(request.blockCount())
                         .writeByte(
                                 (request.strict() ? FLAG_STRICT : 0)
-                                        | (follows || keyed ? FLAG_FOLLOWS : 0)
+                                        | (request.epoch().isEmpty() ? FLAG_FOLLOWS : 0)
                                         | (keyed ? FLAG_KEYED : 0));
         return keyed ? body.writeLong(keyTag) : body;
     }
@@ -86,10 +83,10 @@ public final class ReadRequestCodec {
     }
 
     /**
-     * Whether this reads a snapshot for a client that may keep asking a slot's former group. Moves
-     * no index.
+     * Whether this reads a snapshot for a client older than 0.6.0, which would ask a slot's former
+     * group for ever. Moves no index.
      */
-    public static boolean mayNeedRelay(ByteBuf body) {
+    public static boolean ignoresMoves(ByteBuf body) {
         int start = body.readerIndex();
         return body.readableBytes() == BYTES
                 && body.getLong(start + 1 + Integer.BYTES + Long.BYTES) == 0

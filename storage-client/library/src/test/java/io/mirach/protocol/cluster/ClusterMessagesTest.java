@@ -160,10 +160,27 @@ public class ClusterMessagesTest {
                 .isEqualTo("{\"1\":[5]}");
     }
 
+    private static GetMap poll(long knownVersion, int waitMs) {
+        return new GetMap(
+                knownVersion, waitMs, false, MapScope.TOPOLOGY, Optional.empty(), Optional.empty());
+    }
+
+    private static MapUpdate update(ClusterImage image) {
+        return new MapUpdate(
+                9,
+                Optional.of(
+                        new MapPart(
+                                Optional.of(image),
+                                Optional.empty(),
+                                List.of(),
+                                List.of(),
+                                Optional.empty())));
+    }
+
     @Test
     void wholeMapComesBack() {
         ClusterImage image = image(3);
-        MapUpdate update = new MapUpdate(9, Optional.of(image), Optional.empty(), Optional.empty());
+        MapUpdate update = update(image);
         ByteBuf body = JsonBody.encode(update, ALLOCATOR);
         assertThat(body.getByte(0)).isEqualTo((byte) 1);
         assertThat(JsonBody.decode(body, MapUpdate.class)).isEqualTo(update);
@@ -172,8 +189,7 @@ public class ClusterMessagesTest {
 
     @Test
     void longMapIsCompressedAndComesBack() {
-        MapUpdate update =
-                new MapUpdate(9, Optional.of(image(10_000)), Optional.empty(), Optional.empty());
+        MapUpdate update = update(image(10_000));
         ByteBuf body = JsonBody.encode(update, ALLOCATOR);
         assertThat(body.getByte(0)).isEqualTo((byte) 2);
         assertThat(body.readableBytes()).isLessThan(Frame.MAX_BODY_BYTES);
@@ -188,14 +204,18 @@ public class ClusterMessagesTest {
                         new Hello(
                                 1, Optional.of(DIR), "node-1", Optional.empty(), Optional.empty()),
                         new Hello(1, Optional.empty(), "", Optional.empty(), Optional.empty()),
-                        GetMap.poll(5, 1000),
-                        GetMap.poll(5, 0).toLeader(),
-                        new MapUpdate(5, Optional.empty(), Optional.empty(), Optional.empty()),
+                        poll(5, 1000),
+                        poll(5, 0).toLeader(),
+                        new MapUpdate(5, Optional.empty()),
                         new MapUpdate(
                                 9,
-                                Optional.empty(),
-                                Optional.of(ClusterDelta.between(from, image(4))),
-                                Optional.empty()),
+                                Optional.of(
+                                        new MapPart(
+                                                Optional.empty(),
+                                                Optional.of(ClusterDelta.between(from, image(4))),
+                                                List.of(),
+                                                List.of(),
+                                                Optional.empty()))),
                         new AttachRequest(
                                 "v",
                                 Attachment.Mode.READ_WRITE,
@@ -242,11 +262,12 @@ public class ClusterMessagesTest {
     void fieldsFromTheFutureAreSkippedAndMissingOnesRefused() {
         assertThat(
                         decode(
-                                "\u0001{\"knownVersion\":5,\"waitMs\":7,\"newest\":true,\"more\":[1]}",
+                                "\u0001{\"knownVersion\":5,\"waitMs\":7,\"newest\":true,"
+                                        + "\"scope\":{\"ids\":[]},\"more\":[1]}",
                                 GetMap.class))
                 .isEqualTo(
                         new GetMap(
-                                5, 7, true, Optional.empty(), Optional.empty(), Optional.empty()));
+                                5, 7, true, MapScope.TOPOLOGY, Optional.empty(), Optional.empty()));
         assertMalformed("\u0001{\"knownVersion\":5}", GetMap.class);
         assertMalformed("\u0001{\"volume\":1}", DetachRequest.class);
         assertMalformed("\u0001{\"volume\":0,\"epoch\":1}", DetachRequest.class);
@@ -266,24 +287,8 @@ public class ClusterMessagesTest {
     void damagedMapsAreMalformedAndNeverLeak() {
         long seed = 11;
         Random random = new Random(seed);
-        byte[] plain =
-                drained(
-                        JsonBody.encode(
-                                new MapUpdate(
-                                        9,
-                                        Optional.of(image(2)),
-                                        Optional.empty(),
-                                        Optional.empty()),
-                                ALLOCATOR));
-        byte[] packed =
-                drained(
-                        JsonBody.encode(
-                                new MapUpdate(
-                                        9,
-                                        Optional.of(image(300)),
-                                        Optional.empty(),
-                                        Optional.empty()),
-                                ALLOCATOR));
+        byte[] plain = drained(JsonBody.encode(update(image(2)), ALLOCATOR));
+        byte[] packed = drained(JsonBody.encode(update(image(300)), ALLOCATOR));
         for (int i = 0; i < Rounds.of(4000, 200); i++) {
             byte[] damaged = (i % 2 == 0 ? plain : packed).clone();
             for (int flips = 1 + random.nextInt(3); flips > 0; flips--) {

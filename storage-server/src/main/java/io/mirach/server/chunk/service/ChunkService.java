@@ -169,6 +169,10 @@ public final class ChunkService implements AutoCloseable {
         handlers.put(
                 Opcode.READ,
                 (caller, body) -> {
+                    if (ReadRequestCodec.ignoresMoves(body)) {
+                        body.release();
+                        return CompletableFuture.failedFuture(ReadTarget.clientIgnoresMoves());
+                    }
                     long keyTag = ReadRequestCodec.keyTag(body);
                     return answer(
                             body,
@@ -178,7 +182,7 @@ public final class ChunkService implements AutoCloseable {
         handlers.put(
                 Opcode.BLOCK_STATUS,
                 (caller, body) ->
-                        answer(body, BlockStatusRequestCodec::decode, this::blockStatus)
+                        answer(body, ChunkService::decodeStatus, this::blockStatus)
                                 .thenApply(
                                         reply -> BlockStatusReplyCodec.encode(reply, allocator)));
         handlers.put(
@@ -251,6 +255,15 @@ public final class ChunkService implements AutoCloseable {
                                     begunNanos);
                             return answer;
                         });
+    }
+
+    /** An attached client is of 0.6.0 or later. It is refused only once slots have moved. */
+    private static BlockStatusRequest decodeStatus(ByteBuf body) {
+        BlockStatusRequest request = BlockStatusRequestCodec.decode(body);
+        if (request.slotBits().isEmpty() && request.epoch().isEmpty()) {
+            throw ReadTarget.clientIgnoresMoves();
+        }
+        return request;
     }
 
     private CompletableFuture<ByteBuf> leads(PlacementGroupId id) {

@@ -1,17 +1,14 @@
 package io.mirach.server.cluster.map;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.protocol.cluster.ClusterDelta;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapPart;
 import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.MapUpdate;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -36,8 +33,6 @@ final class MapFeed {
 
     static final int MAX_POLLS = 16_384;
     private static final int MAX_WAIT_MS = 60_000;
-    // More never fit a frame, and the attempt would take more heap than the map itself.
-    private static final long MAX_RECORDS_SENT_WHOLE = 150_000;
 
     /** What differs between two maps, by who wants to know. */
     private record News(boolean topology, Set<VolumeId> volumes, Set<String> gateways) {
@@ -52,10 +47,10 @@ final class MapFeed {
         }
 
         boolean concerns(GetMap request) {
-            if (topology || request.scope().isEmpty()) {
+            if (topology) {
                 return true;
             }
-            MapScope scope = request.scope().get();
+            MapScope scope = request.scope();
             return (scope.gateway().isPresent() && gateways.contains(scope.gateway().get()))
                     || !Collections.disjoint(volumes, scope.ids())
                     || scope.name().isPresent()
@@ -161,33 +156,10 @@ final class MapFeed {
 
     private MapUpdate update(Caller caller, GetMap request, Optional<ClusterImage> known) {
         long version = image.version();
-        if (request.scope().isPresent() && version > 0 && version >= request.knownVersion()) {
-            return new MapUpdate(
-                    version,
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.of(MapPart.answering(caller, request, known, image)));
-        }
-        if (version <= request.knownVersion() || version == 0) {
-            return new MapUpdate(version, Optional.empty(), Optional.empty(), Optional.empty());
-        }
-        if (!caller.isUnchecked()) {
-            throw new MirachException(ErrorCode.FORBIDDEN, "the whole cluster map is for nodes");
-        }
-        Optional<ClusterDelta> delta = known.map(base -> ClusterDelta.between(base, image));
-        Collection<Volume> sent =
-                delta.isPresent() ? delta.get().volumes() : image.volumes().values();
-        if (sent.stream().mapToLong(volume -> 1 + volume.snapshots().size()).sum()
-                > MAX_RECORDS_SENT_WHOLE) {
-            throw new MirachException(
-                            ErrorCode.FRAME_TOO_LARGE,
-                            "the cluster map is too large to be sent whole")
-                    .withRemedy("install this release everywhere, then: mirach cluster upgrade");
-        }
         return new MapUpdate(
                 version,
-                known.isEmpty() ? Optional.of(image) : Optional.empty(),
-                delta,
-                Optional.empty());
+                version > 0 && version >= request.knownVersion()
+                        ? Optional.of(MapPart.answering(caller, request, known, image))
+                        : Optional.empty());
     }
 }

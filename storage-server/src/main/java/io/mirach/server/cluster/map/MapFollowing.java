@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the cluster map of a node up to date while it is no member of the meta group, by long polls
- * at the members in turn. Confined to the map thread.
+ * Keeps the topology of a node up to date while it is no member of the meta group, by long polls at
+ * the members in turn. Confined to the map thread.
  */
 public final class MapFollowing {
     private static final Logger LOG = LoggerFactory.getLogger(MapFollowing.class);
@@ -29,8 +29,6 @@ public final class MapFollowing {
     public enum Need {
         /** Its replica of the meta group supplies the map. */
         NOTHING,
-        /** Gateways of older releases may ask it for the map. */
-        WHOLE_MAP,
         TOPOLOGY,
         /** It serves nothing until it knows that its topology is the current one. */
         TOPOLOGY_AT_ONCE
@@ -87,9 +85,6 @@ public final class MapFollowing {
     }
 
     private CompletableFuture<Void> ask(MapPoll member, Need now) {
-        if (now == Need.WHOLE_MAP) {
-            return member.whole(map.image(), Pulse.shorten(POLL)).thenAccept(map::publish);
-        }
         MapPoll.Known known = new MapPoll.Known(map.topology().topology(), MapScope.TOPOLOGY);
         return member.part(
                         Optional.of(known),

@@ -32,10 +32,7 @@ final class CopyMessages {
     static final int MAX_EXTENTS_ASKED = 64;
     static final int TRAILER_BYTES = 2 * Integer.BYTES;
 
-    /**
-     * Zeroes with this checksum stand for a block that is damaged at the source. A release that
-     * does not know this refuses the page.
-     */
+    /** Zeroes with this checksum stand for a block that is damaged at the source. */
     static final int DAMAGED_CRC = ~Checksum.ZERO_BLOCK;
 
     private CopyMessages() {}

@@ -12,7 +12,6 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -129,7 +128,7 @@ class StuckGroupTest {
                                         connections::request,
                                         clock::millis,
                                         Runnable::run),
-                                new BlockQueries(routing, () -> ClusterLevel.NEWEST),
+                                new BlockQueries(routing),
                                 comparisons,
                                 new Scrubs(
                                         comparisons::scrub,

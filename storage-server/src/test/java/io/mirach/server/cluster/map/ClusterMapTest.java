@@ -1,15 +1,16 @@
 package io.mirach.server.cluster.map;
 
 import static io.mirach.server.TestRecords.bareImage;
-import static io.mirach.server.TestRecords.nbdGateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GetMap;
+import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.MapUpdate;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
@@ -18,6 +19,7 @@ import io.mirach.server.metadata.NodeCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
@@ -42,12 +44,18 @@ class ClusterMapTest {
         MetaState state = MetaFixtures.after(MetaFixtures.form());
         images.add(state.image().orElseThrow());
         for (int i = 1; i < count; i++) {
-            state =
-                    MetaTransition.apply(
-                                    state,
-                                    new NodeCommand.AddGateway(
-                                            nbdGateway("gw" + i, "host", List.of())))
-                            .next();
+            StorageNode node = MetaFixtures.node(1);
+            StorageNode labelled =
+                    new StorageNode(
+                            node.name(),
+                            node.dataDirs(),
+                            node.nativeAddress(),
+                            node.httpAddress(),
+                            node.zone(),
+                            node.rack(),
+                            Map.of("change", "c" + i),
+                            node.duty());
+            state = MetaTransition.apply(state, new NodeCommand.UpdateNode(labelled)).next();
             images.add(state.image().orElseThrow());
         }
         return images;
@@ -66,49 +74,59 @@ class ClusterMapTest {
                 Map.of());
     }
 
+    private static GetMap poll(long knownVersion, int waitMs) {
+        return new GetMap(
+                knownVersion, waitMs, false, MapScope.TOPOLOGY, Optional.empty(), Optional.empty());
+    }
+
+    private static ClusterImage after(ClusterImage known, MapUpdate update) {
+        return update.part().orElseThrow().applyTo(Optional.of(known), update.version());
+    }
+
     private static MapUpdate get(CompletableFuture<MapUpdate> update) throws Exception {
         return update.get(10, TimeUnit.SECONDS);
     }
 
     @Test
     void theMapBeforeTheClusterIsFormedIsNotGivenOut() throws Exception {
-        MapUpdate update = get(map.poll(Caller.anyone(""), GetMap.poll(0, 0)));
-        assertThat(update.image()).isEmpty();
-        assertThat(update.delta()).isEmpty();
+        MapUpdate update = get(map.poll(Caller.anyone(""), poll(0, 0)));
+        assertThat(update.part()).isEmpty();
     }
 
     @Test
     void aPollIsAnsweredWhenTheMapChanges() throws Exception {
         map.publish(images.get(0));
-        CompletableFuture<MapUpdate> waiting = map.poll(Caller.anyone(""), GetMap.poll(1, 10_000));
+        CompletableFuture<MapUpdate> waiting = map.poll(Caller.anyone(""), poll(1, 10_000));
         assertThat(waiting).isNotDone();
         map.publish(images.get(1));
         MapUpdate update = get(waiting);
-        assertThat(update.delta().orElseThrow().applyTo(images.get(0))).isEqualTo(images.get(1));
+        assertThat(after(images.get(0), update)).isEqualTo(images.get(1));
     }
 
     @Test
     void aPollWithoutNewsEndsAfterItsWait() throws Exception {
         map.publish(images.get(0));
-        MapUpdate update = get(map.poll(Caller.anyone(""), GetMap.poll(1, 20)));
+        MapUpdate update = get(map.poll(Caller.anyone(""), poll(1, 20)));
         assertThat(update.version()).isEqualTo(1);
-        assertThat(update.image()).isEmpty();
-        assertThat(update.delta()).isEmpty();
+        assertThat(update.part().orElseThrow().topology()).isEmpty();
+        assertThat(update.part().orElseThrow().delta()).isEmpty();
     }
 
     @Test
-    void oneDeltaLeadsFromAnyRecentVersionAndTheWholeMapFromOlderOnes() throws Exception {
+    void oneDeltaLeadsFromAnyRecentVersionAndTheWholeTopologyFromOlderOnes() throws Exception {
         images.forEach(map::publish);
         ClusterImage last = images.get(99);
         for (int known = 60; known < 99; known++) {
-            MapUpdate update = get(map.poll(Caller.anyone(""), GetMap.poll(known + 1, 0)));
-            assertThat(update.delta().orElseThrow().applyTo(images.get(known))).isEqualTo(last);
+            MapUpdate update = get(map.poll(Caller.anyone(""), poll(known + 1, 0)));
+            assertThat(update.part().orElseThrow().topology()).isEmpty();
+            assertThat(after(images.get(known), update)).isEqualTo(last);
         }
-        assertThat(get(map.poll(Caller.anyone(""), GetMap.poll(0, 0))).image()).contains(last);
+        assertThat(get(map.poll(Caller.anyone(""), poll(0, 0))).part().orElseThrow().topology())
+                .contains(last);
         for (int more = 1; more <= MapFeed.IMAGES_KEPT; more++) {
             map.publish(last.at(last.version() + more));
         }
-        assertThat(get(map.poll(Caller.anyone(""), GetMap.poll(3, 0))).image())
+        assertThat(get(map.poll(Caller.anyone(""), poll(3, 0))).part().orElseThrow().topology())
                 .contains(map.image());
     }
 
@@ -142,8 +160,7 @@ class ClusterMapTest {
         map.publish(images.get(0));
         map.publish(images.get(1));
         // True of the first, which the map thread has not served yet, but no longer of the second.
-        CompletableFuture<ClusterImage> waiting =
-                map.await(image -> !image.gateways().containsKey("gw1"), 60_000);
+        CompletableFuture<ClusterImage> waiting = map.await(image -> image.version() == 1, 60_000);
         behind.countDown();
         thread.submit(() -> {}).get(10, TimeUnit.SECONDS);
         assertThat(waiting).isNotDone();
@@ -171,9 +188,9 @@ class ClusterMapTest {
     void aCancelledPollGivesUpItsPlace() throws Exception {
         map.publish(images.get(0));
         for (int i = 0; i < MapFeed.MAX_POLLS; i++) {
-            map.poll(Caller.anyone(""), GetMap.poll(1, 60_000)).cancel(false);
+            map.poll(Caller.anyone(""), poll(1, 60_000)).cancel(false);
         }
-        get(map.poll(Caller.anyone(""), GetMap.poll(1, 0)));
-        assertThat(get(map.poll(Caller.anyone(""), GetMap.poll(1, 1))).version()).isEqualTo(1);
+        get(map.poll(Caller.anyone(""), poll(1, 0)));
+        assertThat(get(map.poll(Caller.anyone(""), poll(1, 1))).version()).isEqualTo(1);
     }
 }

@@ -48,7 +48,6 @@ class MapFeedTest {
     private final BusyMap map = new BusyMap(MetaFixtures.after(MetaFixtures.form()));
     private MapFeed feed = new MapFeed(map.image(), timer);
     private final MapPoll node = new MapPoll(this::ask, Runnable::run);
-    private boolean oldRelease;
     private Runnable beforeEachRequest = () -> {};
     private long published = map.image().version();
     private int requests;
@@ -69,12 +68,7 @@ class MapFeedTest {
         requests++;
         beforeEachRequest.run();
         CompletableFuture<MapUpdate> answer = new CompletableFuture<>();
-        feed.poll(
-                Caller.anyone(""),
-                oldRelease
-                        ? GetMap.poll(request.knownVersion(), request.waitMs())
-                        : JsonBody.decode(sent(request), GetMap.class),
-                answer);
+        feed.poll(Caller.anyone(""), JsonBody.decode(sent(request), GetMap.class), answer);
         return answer.thenApply(this::sent);
     }
 
@@ -127,7 +121,6 @@ class MapFeedTest {
             if (random.nextInt(30) == 0) {
                 feed = new MapFeed(map.image(), timer);
             }
-            oldRelease = random.nextInt(4) == 0;
             MapScope scope =
                     switch (random.nextInt(12)) {
                         case 0 -> GW1.and(MapScope.ofName("vm" + random.nextInt(12)));

@@ -306,7 +306,7 @@ final class FakeHost implements RaftHost {
     }
 
     @Override
-    public CompletableFuture<Optional<byte[]>> exchange(UUID peer, byte[] message) {
+    public CompletableFuture<byte[]> exchange(UUID peer, byte[] message) {
         return raft.exchange(this, peer, message);
     }
 

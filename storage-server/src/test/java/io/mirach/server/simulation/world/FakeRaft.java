@@ -55,8 +55,8 @@ public final class FakeRaft {
         return host;
     }
 
-    CompletableFuture<Optional<byte[]>> exchange(FakeHost from, UUID peer, byte[] message) {
-        CompletableFuture<Optional<byte[]>> answer = new CompletableFuture<>();
+    CompletableFuture<byte[]> exchange(FakeHost from, UUID peer, byte[] message) {
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
         FakeHost to = hosts.get(peer);
         if (to != null && to.isOpen() && network.connects(from.process, to.process)) {
             world.after(
@@ -67,10 +67,7 @@ public final class FakeRaft {
     }
 
     private void answer(
-            FakeHost from,
-            FakeHost to,
-            byte[] message,
-            CompletableFuture<Optional<byte[]>> answer) {
+            FakeHost from, FakeHost to, byte[] message, CompletableFuture<byte[]> answer) {
         try {
             to.exchanges
                     .map(handler -> handler.apply(message))
@@ -78,11 +75,7 @@ public final class FakeRaft {
                             bytes ->
                                     world.after(
                                             network.latencyNanos(),
-                                            () ->
-                                                    from.thread.offer(
-                                                            () ->
-                                                                    answer.complete(
-                                                                            Optional.of(bytes)))));
+                                            () -> from.thread.offer(() -> answer.complete(bytes))));
         } catch (MirachException closed) {
             // It times out.
         }

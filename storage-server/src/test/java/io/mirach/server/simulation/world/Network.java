@@ -9,9 +9,6 @@ import io.mirach.protocol.ErrorReplyCodec;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
-import io.mirach.protocol.data.BlockStatusRequestCodec;
-import io.mirach.protocol.data.BlockUse;
-import io.mirach.protocol.data.ReadRequestCodec;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -19,7 +16,6 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -52,8 +48,6 @@ public final class Network {
     private Optional<String> slowed = Optional.empty();
     private double faultRate;
     private long lastLateNanos;
-
-    private final Set<String> released = new HashSet<>();
 
     public Network(World world) {
         this.world = world;
@@ -143,29 +137,11 @@ public final class Network {
                     ByteBuf body,
                     Duration timeout,
                     Supplier<Optional<MirachException>> abandoned) {
-                if (released.contains(loop.process().name()) && isOfLevel6(opcode, body)) {
-                    body.release();
-                    return CompletableFuture.failedFuture(
-                            new MirachException(ErrorCode.MALFORMED, "unknown flags"));
-                }
                 Call call = new Call(loop, caller, listeners.get(address), opcode, generation);
                 call.send(take(body), timeout.toNanos());
                 return call.reply;
             }
         };
-    }
-
-    /** Answers a client as older nodes do, until it reads as released clients do. */
-    public void makeReleased(String process) {
-        released.add(process);
-    }
-
-    private static boolean isOfLevel6(Opcode opcode, ByteBuf body) {
-        return opcode == Opcode.BLOCK_STATUS
-                ? BlockStatusRequestCodec.decode(body.retainedDuplicate()).slotBits().isPresent()
-                : opcode == Opcode.READ
-                        && BlockUse.of(opcode, body).orElseThrow().epoch() == 0
-                        && !ReadRequestCodec.mayNeedRelay(body);
     }
 
     static byte[] take(ByteBuf buffer) {
