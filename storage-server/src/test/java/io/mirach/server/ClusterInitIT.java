@@ -12,6 +12,7 @@ import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -53,7 +54,7 @@ class ClusterInitIT {
                                     UUID.randomUUID(),
                                     List.of(UUID.randomUUID()),
                                     List.of(),
-                                    0));
+                                    ClusterLevel.NEWEST));
             assertRefused(cluster::init, ErrorCode.ALREADY_INITIALISED);
             assertThat(cluster.admin(0).node().initialised()).isFalse();
         }

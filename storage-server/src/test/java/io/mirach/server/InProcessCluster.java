@@ -195,6 +195,12 @@ public final class InProcessCluster implements AutoCloseable {
         admin = null;
     }
 
+    /** As {@link #stop}, but it hands over no leadership. */
+    public void kill(int index) {
+        servers[index].closeWithCluster();
+        stop(index);
+    }
+
     /**
      * Waits until a node wants to start again, and does that, as {@code mirach node start} would.
      */

@@ -16,28 +16,38 @@ import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
 import io.mirach.client.MirachClient;
-import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Attachment;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Reservations;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeOption;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.raft.ratis.WarmStart;
+import io.mirach.server.node.NodeMigration;
 import io.mirach.server.node.config.SecurityConfig;
+import io.mirach.server.node.dir.NodeDir;
+import io.mirach.server.store.ChunkStores;
+import io.mirach.server.store.MetaStore;
+import io.mirach.server.store.StoreConfig;
+import io.mirach.server.store.StoreMemory;
+import io.mirach.server.store.failure.StoreFailureListener;
 import io.mirach.transfer.VolumeExport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,9 +60,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class ReleasedDataIT {
     private static final String HOSTS = "nqn.2026-01.com.example:";
-    private static final String NETWORK = "127.0.89.";
-    private static final int RAFT_PORT = 7482;
-
     @TempDir Path folder;
     private String endpoints;
 
@@ -72,14 +79,9 @@ class ReleasedDataIT {
         assertThat(new ProcessBuilder("tar", "-xzf", sample, "-C", path("")).start().waitFor())
                 .isZero();
         Instant end = endOfSample();
-        try (ServerSocket turn = new ServerSocket();
-                InProcessCluster cluster = new InProcessCluster(folder, 3)) {
+        try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
             cluster.renumber();
-            if (level == 0) {
-                keepRaftAddresses(cluster, turn);
-            }
             AdminClient admin = start(cluster, level);
-            assertThat(admin.status().upgrade().orElseThrow().level()).isEqualTo(level);
             List<String> images = List.of(folder.resolve("images").toFile().list());
             assertThat(images).contains("db", "db@first", "db@second", "clone");
             for (String volume : images) {
@@ -105,6 +107,9 @@ class ReleasedDataIT {
             if (level == 5) {
                 assertAnExportNoticesALaterWriter(cluster);
             }
+            if (level < ClusterLevel.OLDEST_SERVING) {
+                assertEqualMetaRecords(cluster);
+            }
             assertThat(cluster.failures).isEmpty();
         }
         if (level >= 4) {
@@ -122,43 +127,163 @@ class ReleasedDataIT {
         }
     }
 
-    /**
-     * At level 0 they cannot change.
-     *
-     * @param turn is bound, so that another run of this test on this machine waits
-     */
-    private static void keepRaftAddresses(InProcessCluster cluster, ServerSocket turn) {
-        eventually(() -> turn.bind(new InetSocketAddress(NETWORK + 254, RAFT_PORT)));
-        for (int node = 0; node < cluster.size(); node++) {
-            NodeAddress stored = new NodeAddress(NETWORK + (node + 1), RAFT_PORT);
-            cluster.reconfigure(
-                    node, config -> NodeDraft.edited(config, draft -> draft.raftAddress = stored));
-        }
-    }
-
     private AdminClient start(InProcessCluster cluster, int level) throws IOException {
-        if (level >= 6) {
-            // Encrypted projects need authentication, so root does all through the admin socket.
-            return startClosed(
-                    cluster, Optional.of(new ExportedVaultKey(folder.resolve("master.aes"))));
+        boolean closed = level == 3 || level >= 6;
+        Path socket = folder.resolve("state-1/admin.sock");
+        if (closed) {
+            useStateDirs(cluster, level);
+        }
+        endpoints = closed ? "unix:" + socket : String.join(",", cluster.httpAddresses());
+        Supplier<AdminClient> admin = closed ? () -> AdminClient.ofSocket(socket) : cluster::admin;
+        if (level < ClusterLevel.OLDEST_SERVING) {
+            migrate(cluster, admin, level);
+        } else {
+            cluster.startAll();
+        }
+        awaitHealthy(cluster, admin.get());
+        assertThat(admin.get().status().upgrade().orElseThrow().level())
+                .isEqualTo(Math.max(level, ClusterLevel.OLDEST_SERVING));
+        if (closed) {
+            assertClosed(cluster);
         }
         if (level == 3) {
-            startClosed(cluster, Optional.empty());
             // The sample's tokens and certificates expire.
             mirach("cluster", "relax-auth");
             for (int node = 0; node < cluster.size(); node++) {
                 eventually(cluster.admin(node)::volumes);
             }
-        } else {
-            cluster.startAll();
+            endpoints = String.join(",", cluster.httpAddresses());
+            return cluster.admin();
         }
-        awaitHealthy(cluster, cluster.admin());
-        endpoints = String.join(",", cluster.httpAddresses());
-        return cluster.admin();
+        // Encrypted projects need authentication, so root does all through the admin socket.
+        return admin.get();
     }
 
-    private AdminClient startClosed(InProcessCluster cluster, Optional<KeyWrapper> vault)
+    /** The samples differ in the step at which the first two nodes are killed. */
+    private void migrate(InProcessCluster cluster, Supplier<AdminClient> admin, int level)
             throws IOException {
+        Map<Path, String> untouched = FileTrees.describe(folder);
+        for (int node = 0; node < cluster.size(); node++) {
+            int old = node;
+            assertThatThrownBy(() -> cluster.start(old))
+                    .hasMessageContaining("below feature level 6");
+        }
+        assertThat(FileTrees.describe(folder)).isEqualTo(untouched);
+
+        boolean lateNode = level == 3 || level == 5;
+        for (int node = 0; node < 2; node++) {
+            if (lateNode) {
+                WarmStart.of(NodeDir.idAt(cluster.config(node).dataDirs().get(0)).orElseThrow());
+            }
+            migrateAndStart(cluster, node);
+        }
+        if (lateNode) {
+            raiseWithoutTheThird(cluster, admin, level);
+        }
+        if (level == 0) {
+            killAndStartTheFirstTwo(cluster);
+        }
+        flushAtStop(cluster, 2);
+        migrateAndStart(cluster, 2);
+        if (level == 1) {
+            eventually(() -> admin.get().status().upgrade().orElseThrow());
+        } else if (level == 2) {
+            eventually(
+                    () ->
+                            assertThat(admin.get().status().upgrade().orElseThrow().level())
+                                    .isEqualTo(6));
+        }
+        if (level > 0 && !lateNode) {
+            killAndStartTheFirstTwo(cluster);
+        }
+    }
+
+    private void raiseWithoutTheThird(
+            InProcessCluster cluster, Supplier<AdminClient> admin, int level) throws IOException {
+        String waiting = "level " + level + ", being raised to 6: node node-3 is down";
+        ThrowingRunnable waits =
+                () ->
+                        assertThat(admin.get().status().reasons())
+                                .anyMatch(
+                                        reason ->
+                                                reason.code().equals("MIGRATION_PENDING")
+                                                        && reason.detail().endsWith(waiting));
+        eventually(waits);
+        if (level == 3) {
+            killAndStartTheFirstTwo(cluster);
+            eventually(waits);
+        }
+        mirach("cluster", "upgrade", "--without", "node-3", "--dry-run");
+        assertThat(admin.get().status().upgrade().orElseThrow().level()).isEqualTo(level);
+        assertThat(mirach("cluster", "upgrade", "--without", "node-3")).contains("at level 6");
+        if (level == 5) {
+            killAndStartTheFirstTwo(cluster);
+        }
+    }
+
+    private static void migrateAndStart(InProcessCluster cluster, int node) throws IOException {
+        NodeMigration.run(cluster.config(node), line -> {});
+        cluster.start(node);
+    }
+
+    private static void killAndStartTheFirstTwo(InProcessCluster cluster) throws IOException {
+        for (int node = 0; node < 2; node++) {
+            cluster.kill(node);
+        }
+        for (int node = 0; node < 2; node++) {
+            flushAtStop(cluster, node);
+            cluster.start(node);
+        }
+    }
+
+    /** So that its store has all that it has applied. */
+    private static void flushAtStop(InProcessCluster cluster, int node) {
+        cluster.reconfigure(
+                node,
+                config -> NodeDraft.edited(config, draft -> draft.store = StoreConfig.defaults()));
+    }
+
+    /** Stops the nodes. They run again if an entry came just then, which only some have applied. */
+    private void assertEqualMetaRecords(InProcessCluster cluster) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            List<MetaCopy> copies = new ArrayList<>();
+            for (int node = 0; node < cluster.size(); node++) {
+                cluster.kill(node);
+            }
+            for (int node = 0; node < cluster.size(); node++) {
+                copies.add(MetaCopy.in(cluster.config(node).dataDirs().get(0)));
+            }
+            if (attempt == 3 || copies.stream().map(MetaCopy::index).distinct().count() == 1) {
+                assertThat(copies.get(0).records()).containsKey("level");
+                assertThat(copies).containsOnly(copies.get(0));
+                return;
+            }
+            cluster.startAll();
+            awaitHealthy(cluster, cluster.admin());
+        }
+    }
+
+    private record MetaCopy(long index, Map<String, String> records) {
+        static MetaCopy in(Path dataDir) {
+            try (StoreMemory memory = new StoreMemory(StoreConfig.defaults());
+                    ChunkStores stores =
+                            ChunkStores.open(
+                                    dataDir.resolve("store"), memory, StoreFailureListener.NONE);
+                    MetaStore meta = stores.metaStore(stores.metaGroups().iterator().next())) {
+                Map<String, String> records = new TreeMap<>();
+                meta.scanAll(
+                        (key, value) ->
+                                records.put(key, new String(value, StandardCharsets.ISO_8859_1)));
+                return new MetaCopy(meta.appliedPosition().index(), records);
+            }
+        }
+    }
+
+    private void useStateDirs(InProcessCluster cluster, int level) throws IOException {
+        Optional<KeyWrapper> vault =
+                level >= 6
+                        ? Optional.of(new ExportedVaultKey(folder.resolve("master.aes")))
+                        : Optional.empty();
         for (int node = 0; node < cluster.size(); node++) {
             SecurityConfig stored =
                     new SecurityConfig(
@@ -169,11 +294,9 @@ class ReleasedDataIT {
             cluster.reconfigure(
                     node, config -> NodeDraft.edited(config, draft -> draft.security = stored));
         }
-        cluster.startAll();
-        Path socket = folder.resolve("state-1/admin.sock");
-        AdminClient root = AdminClient.ofSocket(socket);
-        awaitHealthy(cluster, root);
-        endpoints = "unix:" + socket;
+    }
+
+    private void assertClosed(InProcessCluster cluster) {
         assertThatThrownBy(() -> cluster.admin().volumes())
                 .isInstanceOfSatisfying(
                         MirachException.class,
@@ -181,7 +304,6 @@ class ReleasedDataIT {
         assertThat(mirach("access", "ls")).contains("open", "node-3");
         assertThat(mirach("audit", "show", "--volume", "db")).contains("alice", "/protection");
         mirach("audit", "verify");
-        return root;
     }
 
     private void assertTheRaiseSealsTheCa() {

@@ -5,6 +5,7 @@ import io.mirach.admin.VerificationView;
 import io.mirach.model.AccessTable;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
@@ -189,7 +190,6 @@ public final class TestRecords {
                 Optional.empty());
     }
 
-    /** As a release of level 0 tells it. */
     public static NodeHeartbeat heartbeat(
             StorageNode node,
             List<DirUsage> dirs,
@@ -200,7 +200,8 @@ public final class TestRecords {
                 dirs,
                 replicas,
                 backfills,
-                Optional.empty(),
+                Optional.of(
+                        new NodeHeartbeat.Levels(ClusterLevel.NEWEST, ClusterLevel.OLDEST_SERVING)),
                 Optional.empty(),
                 Optional.empty());
     }

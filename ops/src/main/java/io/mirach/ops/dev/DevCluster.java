@@ -15,6 +15,10 @@ import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.node.NodeMigration;
+import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.config.NodeConfigFile;
+import io.mirach.server.node.dir.OlderDirs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +117,7 @@ final class DevCluster {
     void start(String volume, long sizeBytes) throws InterruptedException {
         PortCheck.requireFree(settings.ports());
         folder.writeConfigs(settings, command, launcher);
+        migrateIfOlder();
         progress.tell("starting " + settings.nodes() + " nodes");
         for (DevProcess node : nodes) {
             launch(node);
@@ -124,6 +129,15 @@ final class DevCluster {
         awaitPlacementGroups();
         ensureVolume(volume, sizeBytes);
         startGateway();
+    }
+
+    private void migrateIfOlder() {
+        for (DevProcess node : nodes) {
+            NodeConfig config = NodeConfigFile.read(node.config());
+            if (OlderDirs.needMigration(config)) {
+                NodeMigration.run(config, progress::tell);
+            }
+        }
     }
 
     /** Starts one node again and waits until it answers. */

@@ -1,14 +1,12 @@
 package io.mirach.ops.dev;
 
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.UpgradeView;
 import io.mirach.admin.backup.AddKeyRequest;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.backup.KeyView;
 import io.mirach.backup.key.KeyFiles;
 import io.mirach.cli.Progress;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.PrivateFiles;
@@ -40,16 +38,7 @@ final class DevKey {
     /** Its file, if the cluster uses it. A failure is only told: volumes need no key. */
     Optional<Path> ensure() throws InterruptedException {
         try {
-            // A node that knows no meta leader does not tell the level.
-            Optional<UpgradeView> upgrade =
-                    progress.watch(
-                            () -> admin.status().upgrade(),
-                            Optional::isPresent,
-                            none -> "waiting for a metadata leader",
-                            LIMIT);
-            return upgrade.filter(known -> known.level() >= ClusterLevel.BACKUPS).isEmpty()
-                    ? Optional.empty()
-                    : checked().map(files::fileOf);
+            return checked().map(files::fileOf);
         } catch (MirachException | IOException | IllegalArgumentException e) {
             progress.tell("backups have no key yet: " + e.getMessage());
             return Optional.empty();

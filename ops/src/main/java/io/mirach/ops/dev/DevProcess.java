@@ -57,6 +57,10 @@ final class DevProcess {
         return name;
     }
 
+    Path config() {
+        return config;
+    }
+
     Path log() {
         return log;
     }

@@ -114,7 +114,7 @@ public final class AdminClient {
 
     /** Begins to raise the cluster's level; {@link StatusView#upgrade} says how far that is. */
     public UpgradeView upgrade() {
-        return calls.one(ClusterCalls.upgrade(), UpgradeView.class);
+        return calls.one(ClusterCalls.upgrade(List.of()), UpgradeView.class);
     }
 
     public StatusView status() {

@@ -1,5 +1,6 @@
 package io.mirach.admin;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -19,8 +20,12 @@ public final class ClusterCalls {
         return AdminCall.post(Routes.CLUSTER_INIT + "?no-authentication=true", request);
     }
 
-    public static AdminCall upgrade() {
-        return new AdminCall("POST", Routes.CLUSTER_UPGRADE, Optional.empty(), true);
+    /**
+     * @param without nodes that are powered off; with any, the call only ends a migration
+     */
+    public static AdminCall upgrade(List<String> without) {
+        AdminCall call = new AdminCall("POST", Routes.CLUSTER_UPGRADE, Optional.empty(), true);
+        return without.isEmpty() ? call : call.with("without", String.join(",", without));
     }
 
     public static AdminCall addNode(AddNodeRequest request) {

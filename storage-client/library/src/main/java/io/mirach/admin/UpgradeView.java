@@ -9,8 +9,10 @@ import java.util.stream.Collectors;
  * Where a cluster stands between releases.
  *
  * @param level what is in force
- * @param newestLevel the highest that the meta leader's release can work at
- * @param raising whether {@code mirach cluster upgrade} has begun: there is no way back
+ * @param newestLevel the highest that the meta leader's release can work at; during a migration,
+ *     the level at which that ends
+ * @param raising whether {@code mirach cluster upgrade} or a migration has begun: there is no way
+ *     back
  * @param obstacles why the level cannot be raised now, or why the raise waits
  */
 public record UpgradeView(int level, int newestLevel, boolean raising, List<String> obstacles) {

@@ -4,7 +4,6 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.NodeSummary;
-import io.mirach.admin.NodeView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.UpgradeView;
 import io.mirach.cli.ChangeCommand;
@@ -16,6 +15,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** {@code mirach cluster upgrade}. */
 @Command(
@@ -31,14 +31,27 @@ import picocli.CommandLine.Command;
             "",
             "Examples:",
             "  mirach cluster upgrade --dry-run",
-            "  mirach cluster upgrade"
+            "  mirach cluster upgrade",
+            "  mirach cluster upgrade --without node-3"
         })
 final class ClusterUpgradeCommand extends ChangeCommand {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
+    @Option(
+            names = "--without",
+            paramLabel = "NODE",
+            split = ",",
+            description =
+                    "After 'mirach node migrate': reach level 6 without this node, which must be powered off. You can migrate or remove it later.")
+    List<String> without = List.of();
+
     @Override
     protected List<AdminCall> requests() {
-        return List.of(ClusterCalls.upgrade());
+        return List.of(request());
+    }
+
+    private AdminCall request() {
+        return ClusterCalls.upgrade(without);
     }
 
     private static UpgradeView look(AdminClient client) {
@@ -75,7 +88,19 @@ final class ClusterUpgradeCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> changes(AdminClient client) {
-        return look(client).upToDate() ? List.of() : requests();
+        return before(client).upToDate() ? List.of() : requests();
+    }
+
+    private UpgradeView before(AdminClient client) {
+        UpgradeView view = look(client);
+        if (!without.isEmpty() && view.level() >= ClusterLevel.OLDEST_SERVING) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "--without only ends a migration, and the cluster is at level "
+                                    + view.level())
+                    .withRemedy("start, replace or remove that node; then: mirach cluster upgrade");
+        }
+        return view;
     }
 
     @Override
@@ -89,23 +114,20 @@ final class ClusterUpgradeCommand extends ChangeCommand {
 
     @Override
     protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
-        UpgradeView view = look(client);
-        if (!view.upToDate()) {
-            NodeView asked = client.node();
-            if (asked.level().isEmpty()) {
-                // It would not know the route.
-                throw older(asked.name());
-            }
-            client.upgrade();
+        UpgradeView view = before(client);
+        // A migration stops at its own level.
+        int goal = view.newestLevel();
+        if (view.level() < goal) {
+            client.calls().one(request(), UpgradeView.class);
             view =
                     progress()
                             .watch(
                                     () -> look(client),
-                                    UpgradeView::upToDate,
+                                    v -> v.level() >= goal,
                                     v -> "level " + v.summary(),
                                     LIMIT);
         }
-        if (!view.upToDate()) {
+        if (view.level() < goal) {
             throw timedOut("not all nodes took the new level", LIMIT);
         }
         out.println("the cluster is at level " + view.level());

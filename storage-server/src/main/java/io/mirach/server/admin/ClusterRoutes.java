@@ -29,6 +29,8 @@ import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The admin API's routes about the cluster, its nodes, gateways and placement groups. */
 final class ClusterRoutes {
@@ -76,7 +78,20 @@ final class ClusterRoutes {
         routes.post(Routes.CLUSTER_UPGRADE, Permission.ADMINISTER)
                 .named("upgradeCluster", "Raise the cluster's level")
                 .details("The field `upgrade` of the status shows the progress.")
-                .answers(UpgradeView.class, (admin, request) -> admin.statusAdmin().raiseLevel());
+                .takes(Parameter.WITHOUT)
+                .answers(
+                        UpgradeView.class,
+                        (admin, request) ->
+                                admin.statusAdmin()
+                                        .raiseLevel(
+                                                Query.of(request)
+                                                        .filled(Parameter.WITHOUT)
+                                                        .flatMap(
+                                                                nodes ->
+                                                                        Stream.of(
+                                                                                nodes.split(
+                                                                                        ",", -1)))
+                                                        .collect(Collectors.toSet())));
         recovery(routes);
         nodes(routes.about("Nodes"));
         placementGroups(routes.about("Placement groups"));

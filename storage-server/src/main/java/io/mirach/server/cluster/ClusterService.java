@@ -3,7 +3,6 @@ package io.mirach.server.cluster;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.StorageNode;
@@ -235,7 +234,7 @@ public final class ClusterService {
                                             request.gateway(),
                                             request.host(),
                                             Resumptions.proof(
-                                                    request, meta.state().level().inForce()),
+                                                    request.ownerSecret(), request.place()),
                                             request.force(),
                                             request.migrationWindowMs(),
                                             resumptions.over(request, image.accessTo(volume.id())),
@@ -326,6 +325,7 @@ public final class ClusterService {
     }
 
     private Renewal renewed(Caller caller, RenewAttachments request) {
+        upgrade.admitRenewal(request.gateway(), request.level());
         ClusterImage image = map.image();
         String proof = Sha256.ofText(request.ownerSecret());
         List<Epoch> held = new ArrayList<>();
@@ -345,7 +345,6 @@ public final class ClusterService {
                         image.accessTo(each.volume()).takenBecause(each.epoch()).orElse(""));
             }
         }
-        upgrade.heard(request.gateway(), request.level());
         terms.renewed(held);
         return new Renewal(terms.termMs(), ended);
     }
@@ -372,11 +371,7 @@ public final class ClusterService {
 
     private CompletableFuture<Void> register(
             Caller caller, RegisterGateway request, Authenticator.Refusals refusals) {
-        Gateway told = request.gateway();
-        Gateway gateway =
-                meta.state().level().inForce() >= ClusterLevel.HOST_ORDERS
-                        ? told
-                        : new Gateway(told.name(), told.host(), told.nbdUris(), List.of());
+        Gateway gateway = request.gateway();
         new AttachRights(caller, Opcode.REGISTER_GATEWAY, refusals).requireHolder(gateway.name());
         requireName("gateway", gateway.name());
         requireLeader();
@@ -410,13 +405,10 @@ public final class ClusterService {
     CompletableFuture<HeartbeatReply> heartbeat(NodeHeartbeat heartbeat) {
         requireLeader();
         String node = heartbeat.node().name();
+        upgrade.admitNode(node, heartbeat.levels().map(NodeHeartbeat.Levels::newest).orElse(0));
         Optional<NodeHeartbeat> whole = heartbeat.completedBy(observations.of(node));
         whole.ifPresent(observations::heard);
-        // An older release that leads next would take a short heartbeat for a node without
-        // replicas.
-        Optional<Long> stamp =
-                whole.flatMap(NodeHeartbeat::stamp)
-                        .filter(any -> meta.state().level().inForce() >= ClusterLevel.MAP_IN_PARTS);
+        Optional<Long> stamp = whole.flatMap(NodeHeartbeat::stamp);
         upgrade.tend();
         ClusterImage image = map.image();
         new NodeUpdates(meta, observations).heard(image, heartbeat.node());
@@ -428,7 +420,9 @@ public final class ClusterService {
                                 new HeartbeatReply(
                                         self.name(),
                                         self.httpAddress(),
-                                        map.image().version(),
+                                        meta.awaitsMigration()
+                                                ? HeartbeatReply.NO_MAP
+                                                : map.image().version(),
                                         news.lastSeenMs(node, image.nodes().keySet()),
                                         OptionalInt.of(meta.state().level().required()),
                                         stamp,

@@ -2,6 +2,7 @@ package io.mirach.server.cluster;
 
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -13,10 +14,13 @@ import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.CheckedOrder;
+import io.mirach.server.metadata.Guarded;
+import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.tls.Keyring;
 import io.netty.buffer.ByteBuf;
@@ -72,6 +76,15 @@ public final class MetaGroup {
         return state;
     }
 
+    /**
+     * Whether the cluster is below {@link ClusterLevel#OLDEST_SERVING}, and so serves nothing. A
+     * new cluster is, too, between its first map and its raise. For the leader.
+     */
+    public boolean awaitsMigration() {
+        MetaState now = state;
+        return now.image().isPresent() && now.level().inForce() < ClusterLevel.OLDEST_SERVING;
+    }
+
     /** Fails with UNSUPPORTED_VERSION unless a level is in force. For the leader. */
     public void requireLevel(int level, String what) {
         if (state.level().inForce() < level) {
@@ -125,18 +138,52 @@ public final class MetaGroup {
     /**
      * Logs a change, if this node leads. A refusal by the state is a reply, all else fails with
      * {@link MirachException}; MALFORMED, before it is logged, if no replica could apply it, and
-     * UNSUPPORTED_VERSION if it is of a level that is not in force.
+     * UNSUPPORTED_VERSION if it is of a level that is not in force. NOT_READY for most changes
+     * while the cluster {@link #awaitsMigration}.
      */
     public CompletableFuture<MetaReply> propose(MetaCommand command) {
+        // Release 0.6.0 sends the older command.
         if (command instanceof AuditCommand.Noted noted) {
-            return log(new AuditCommand.Refused(noted.events(), noted.kept()));
+            return propose(new AuditCommand.Refused(noted.events(), noted.kept()));
         }
-        if (command.level() <= state.level().inForce()) {
+        if (refusalOf(command).isEmpty()) {
             return log(command);
         }
         // A new leader may have yet to apply the raise.
-        return ready().thenRun(() -> requireLevel(command.level(), "this change"))
-                .thenCompose(allowed -> log(command));
+        return ready().thenCompose(
+                        ready ->
+                                refusalOf(command)
+                                        .map(CompletableFuture::<MetaReply>failedFuture)
+                                        .orElseGet(() -> log(command)));
+    }
+
+    private Optional<MirachException> refusalOf(MetaCommand command) {
+        int inForce = state.level().inForce();
+        if (inForce < ClusterLevel.OLDEST_SERVING && !precedesServing(command)) {
+            return Optional.of(
+                    new MirachException(
+                                    ErrorCode.NOT_READY,
+                                    "the cluster takes no changes until it has reached level "
+                                            + ClusterLevel.OLDEST_SERVING)
+                            .withRemedy("mirach status"));
+        }
+        return command.level() > Math.max(inForce, ClusterLevel.OLDEST_SERVING)
+                ? Optional.of(levelTooLow(command.level(), "this change"))
+                : Optional.empty();
+    }
+
+    /** Forming, addresses and the raise. */
+    private static boolean precedesServing(MetaCommand command) {
+        if (command instanceof CheckedOrder order) {
+            return precedesServing(order.change());
+        }
+        if (command instanceof Guarded guarded) {
+            return precedesServing(guarded.change());
+        }
+        return command instanceof NodeCommand.FormCluster
+                || command instanceof NodeCommand.UpdateNode
+                || command instanceof NodeCommand.RelocateNode
+                || command instanceof LevelCommand;
     }
 
     /** As {@link #propose}, with a record in the audit log if the cluster has one. */

@@ -55,9 +55,7 @@ record NodeUpdates(MetaGroup meta, NodeObservations observations) {
      * To a leader that has not begun, all nodes seem silent. Its lease may need the new address.
      */
     private boolean mayMove(StorageNode known) {
-        return meta.hasBegun()
-                && observations.hasLeft(known)
-                && meta.state().level().inForce() >= 1;
+        return meta.hasBegun() && observations.hasLeft(known);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The next heartbeat repeats it.

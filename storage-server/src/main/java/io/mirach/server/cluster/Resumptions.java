@@ -1,7 +1,6 @@
 package io.mirach.server.cluster;
 
 import io.mirach.model.Attachment;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.trust.Sha256;
@@ -16,9 +15,9 @@ import java.util.Optional;
 
 /**
  * Distinguishes a gateway that restarted from a copy of one that still runs. Both have the owner's
- * secret. From level 4 on an attachment's proof ends with the holder's {@link GatewayRun#place}, so
- * the log takes a copy for another owner, and the leader names the attachment as expired once its
- * holder is gone. For older attachments the holder's announcements tell the place. Thread-safe.
+ * secret. An attachment's proof ends with the holder's {@link GatewayRun#place}, so the log takes a
+ * copy for another owner, and the leader names the attachment as expired once its holder is gone.
+ * For attachments from below level 4 the holder's announcements tell the place. Thread-safe.
  */
 final class Resumptions {
     private static final String AT = ":";
@@ -29,12 +28,6 @@ final class Resumptions {
     Resumptions(GatewayRuns runs, AttachmentTerms terms) {
         this.runs = runs;
         this.terms = terms;
-    }
-
-    static String proof(AttachRequest request, int level) {
-        return proof(
-                request.ownerSecret(),
-                request.place().filter(any -> level >= ClusterLevel.CHECKS_AT_APPLY));
     }
 
     static String proof(String ownerSecret, Optional<String> place) {

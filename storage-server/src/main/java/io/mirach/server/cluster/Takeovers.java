@@ -1,7 +1,6 @@
 package io.mirach.server.cluster;
 
 import io.mirach.model.Attachment;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.HostSecrets;
 import io.mirach.model.trust.Caller;
@@ -23,7 +22,6 @@ import io.mirach.tls.Authenticator;
 import java.time.Clock;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -103,10 +101,7 @@ record Takeovers(
     }
 
     private HostCommand command(TakeOver request) {
-        // A gateway of level 4 would serve the host without asking for its secret.
-        upgrade.admit(
-                request.gateway(),
-                OptionalInt.of(request.level().orElse(ClusterLevel.HOST_ORDERS)));
+        upgrade.admit(request.gateway(), request.level());
         // The log accepts only this epoch as the one replaced, so the check still holds there.
         Optional<Attachment> own =
                 request.replaces()

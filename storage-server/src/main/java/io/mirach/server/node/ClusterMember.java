@@ -341,11 +341,9 @@ public final class ClusterMember implements AutoCloseable {
     private void raise(Collection<StorageNode> nodes) {
         // All nodes of a new cluster were given the same level with their identities.
         int level = identity.level();
-        if (level > 0) {
-            Set<UUID> dirs = LevelCommand.dataDirs(nodes);
-            log(new LevelCommand.Raising(level, dirs));
-            log(new LevelCommand.Raised(level, dirs));
-        }
+        Set<UUID> dirs = LevelCommand.dataDirs(nodes);
+        log(new LevelCommand.Raising(level, dirs));
+        log(new LevelCommand.Raised(level, dirs));
     }
 
     void log(MetaCommand command) {

@@ -217,7 +217,9 @@ final class Heartbeats {
                         reply -> {
                             lastAnswer = Optional.of(new Answer(reply, Scheduler.nanoTime()));
                             watch.answered(reply, map.get());
-                            groups.confirmed(reply.mapVersion());
+                            if (reply.confirmsMap()) {
+                                groups.confirmed(reply.mapVersion());
+                            }
                             probation.heardLeader(reply.leader(), reply.findings());
                             return reply;
                         });

@@ -188,6 +188,9 @@ final class MetaServices implements MetadataStateMachine.Listener {
     }
 
     private List<Step> plan() {
+        if (meta.awaitsMigration()) {
+            return List.of();
+        }
         // By one state: its moves say which groups get the orders that its map asks for.
         MetaState state = meta.state();
         stocktaking.tend(state, observations);
@@ -215,7 +218,11 @@ final class MetaServices implements MetadataStateMachine.Listener {
 
     @Override
     public void reached(MetaState state, long index) {
+        boolean rested = meta.awaitsMigration();
         meta.reached(state, index);
+        if (rested && !meta.awaitsMigration()) {
+            reconciler.wake();
+        }
         Keyring keyring = links.security().keyring();
         if (state.security()
                 .filter(known -> known.trust().version() > keyring.trustVersion())
@@ -230,7 +237,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
     @Override
     public void roleChanged(RoleChange change) {
         if (leadership.roleChanged(change)) {
-            service.upgrade().forgetClients();
+            service.upgrade().forgetPrograms();
             meta.begun(change.term());
             reconciler.wake();
         }

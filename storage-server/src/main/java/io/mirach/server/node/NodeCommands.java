@@ -4,9 +4,11 @@ import io.mirach.cli.CommandProvider;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** Adds {@code mirach node start}. */
+/** Adds {@code mirach node start} and {@code migrate}. */
 public final class NodeCommands implements CommandProvider {
-    @Command(name = "node", subcommands = NodeStartCommand.class)
+    @Command(
+            name = "node",
+            subcommands = {NodeStartCommand.class, NodeMigrateCommand.class})
     private static final class NodeGroup {}
 
     @Override

@@ -240,7 +240,7 @@ final class NodeRecovery implements ClusterRecovery {
                 done,
                 List.copyOf(survivors.answers().keySet()),
                 survivors.described(),
-                identity.level() < MetaRebuild.LEVEL);
+                meta.awaitsMigration());
     }
 
     @Override
@@ -259,7 +259,7 @@ final class NodeRecovery implements ClusterRecovery {
                 order.metaGroupId(),
                 before.replicas());
         HostedDir dir = hosted.dir(order.survivor().dataDir());
-        identity.raiseNow(MetaRebuild.LEVEL);
+
         try {
             MetaSuccession.prepare(dir.path(), order);
             Scheduler.join(

@@ -32,7 +32,7 @@ class ResumptionsTest {
     private static final String OTHER = "b";
 
     private long nanos;
-    private int level = ClusterLevel.CHECKS_AT_APPLY;
+    private int level = ClusterLevel.NEWEST;
     private final GatewayRuns runs = new GatewayRuns(() -> nanos);
     private final AttachmentTerms terms =
             new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nanos);
@@ -65,7 +65,7 @@ class ResumptionsTest {
                 request.mode(),
                 "gw",
                 "host",
-                Resumptions.proof(request, level),
+                Resumptions.proof(request.ownerSecret(), request.place().filter(any -> level >= 4)),
                 false,
                 0,
                 over,

@@ -13,15 +13,12 @@ import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.HeartbeatReply;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.DirectMetaLog;
-import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.NodeCommand;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -31,8 +28,7 @@ class ReturningLeaderTest {
     private final EventLoops loops = EventLoops.start("test", 1);
     private final NodeConnections connections =
             new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
-    private final DirectMetaLog log =
-            new DirectMetaLog(MetaFixtures.after(MetaFixtures.form()), state -> {});
+    private final DirectMetaLog log = new DirectMetaLog(MetaFixtures.serving(), state -> {});
     private final ClusterMap map = new ClusterMap(log.state().image().orElseThrow(), loops.next());
     private final ClusterRouting routing =
             new ClusterRouting(map::image, connections, loops.next(), RoutingConfig.DEFAULT);
@@ -73,10 +69,6 @@ class ReturningLeaderTest {
     void givesANodeAnotherAddressOnlyAfterListeningForItAtTheOldOne() {
         StorageNode known = MetaFixtures.node(2);
         StorageNode elsewhere = MetaFixtures.movedNode(2);
-        Set<UUID> dirs = LevelCommand.dataDirs(map.image().nodes().values());
-        log.log(new LevelCommand.Raising(1, dirs)).orThrow();
-        log.log(new LevelCommand.Raised(1, dirs)).orThrow();
-        log.logged.clear();
         meta.reached(log.state(), 0);
         meta.begun(log.term);
         beat(known).join();

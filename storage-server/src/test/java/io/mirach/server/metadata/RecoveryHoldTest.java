@@ -12,6 +12,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobReport;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
@@ -62,7 +63,8 @@ class RecoveryHoldTest {
 
     /** A leader with a copy of the site's state. */
     private final class Leader {
-        final DirectMetaLog log = new DirectMetaLog(site.state, state -> {});
+        final DirectMetaLog log =
+                new DirectMetaLog(site.state.with(new ClusterLevel(6, 6)), state -> {});
         final Dispatch dispatch;
         final ChainAdmin admin;
         final BackupDesk desk;
@@ -73,7 +75,7 @@ class RecoveryHoldTest {
 
         Leader(Caller caller) {
             MetaGroup meta = new MetaGroup(() -> Optional.of(log), null);
-            meta.reached(site.state, 0);
+            meta.reached(log.state(), 0);
             ClusterMap map = new ClusterMap(site.image(), thread);
             ClusterClock clock = AgreedClocks.following(() -> Instant.ofEpochMilli(site.nowMs));
             dispatch = new Dispatch(meta, map, clock, image -> lostWrites);
@@ -111,7 +113,9 @@ class RecoveryHoldTest {
 
         List<WorkView.Given> jobs() {
             dispatch.heard(new WorkRequest("worker", List.of()));
-            return dispatch.jobs("worker").join();
+            return dispatch.jobs("worker").join().stream()
+                    .filter(given -> !(given.job() instanceof BackupJob.ExchangeMarks))
+                    .toList();
         }
 
         boolean begins(long schedule) {

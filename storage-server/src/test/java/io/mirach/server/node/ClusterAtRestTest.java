@@ -112,8 +112,7 @@ class ClusterAtRestTest {
             new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
     private final DirectMetaLog log =
             new DirectMetaLog(
-                    MetaFixtures.after(MetaFixtures.form()),
-                    state -> publish(state.image().orElseThrow()));
+                    MetaFixtures.serving(), state -> publish(state.image().orElseThrow()));
     private final ClusterMap map = new ClusterMap(image(), thread);
     private final List<GroupOrder> groupOrders = new ArrayList<>();
     // By Raft group, the data dir that leads it.
@@ -152,6 +151,11 @@ class ClusterAtRestTest {
                                 map::image, connections, loops.next(), RoutingConfig.DEFAULT));
         final ClusterService service =
                 new ClusterService(MetaFixtures.node(1), map, meta, observations, terms, clock);
+
+        {
+            meta.reached(log.state(), 0);
+        }
+
         final MoveDriver moves =
                 new MoveDriver(
                         meta,

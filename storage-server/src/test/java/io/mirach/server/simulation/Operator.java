@@ -37,6 +37,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -194,7 +195,7 @@ final class Operator {
     /** Asks for the newest level, and returns whether that is in force. */
     boolean raiseLevel() {
         if (cluster.level().required() < ClusterLevel.NEWEST) {
-            cluster.order("raise the level", api -> api.status().raiseLevel());
+            cluster.order("raise the level", api -> api.status().raiseLevel(Set.of()));
         }
         return cluster.level().inForce() == ClusterLevel.NEWEST;
     }

@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -247,6 +248,7 @@ public final class StatusAdmin {
                                 new MasterKeyReports(leader.state(), observations.keyTroubles())
                                         .reasons(hasKeyService))
                         .withReasons(new MoveReport(leader.state(), outlook.moveNotes()).reasons())
+                        .withReasons(upgrade.reasons())
                         .with(upgrade.view())
                         .with(encryption.completing(access));
         return backupsIfKnown()
@@ -264,7 +266,7 @@ public final class StatusAdmin {
     /**
      * Begins to raise the level. A new leader first hears the gateways, or sees their terms end.
      */
-    public UpgradeView raiseLevel() throws InterruptedException {
+    public UpgradeView raiseLevel(Set<String> without) throws InterruptedException {
         leader.awaitObserved();
         leader.awaitReady();
         long begun = Scheduler.nanoTime();
@@ -273,7 +275,7 @@ public final class StatusAdmin {
             observations.awaitNews(POLL_MS);
             waitedMs = TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime() - begun);
         }
-        MetaLeader.join(upgrade.begin(leader::order), MetaLeader.CHANGE_TIMEOUT_MS);
+        MetaLeader.join(upgrade.begin(leader::order, without), MetaLeader.CHANGE_TIMEOUT_MS);
         return upgrade.view();
     }
 

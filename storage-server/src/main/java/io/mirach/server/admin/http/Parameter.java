@@ -74,6 +74,8 @@ public enum Parameter {
      * Wait so long for the gateway, such as {@code 30s}, at most 60s. After 504 the order stands.
      */
     WAIT(Type.TIME),
+    /** Nodes that are powered off, by commas. A migration ends without them. */
+    WITHOUT(Type.TEXT),
     /** Delete its snapshots with it. */
     WITH_SNAPSHOTS(Type.BOOLEAN);
 

@@ -1,5 +1,6 @@
 package io.mirach.server.cluster.observation;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.server.probation.Finding;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import java.util.OptionalInt;
  *
  * @param leader the meta leader's node
  * @param leaderHttpAddress where it serves the admin API
+ * @param mapVersion {@link #NO_MAP} while the cluster awaits its migration
  * @param lastSeenMs by node name: milliseconds since its last heartbeat; empty if it is not told
  *     this time
  * @param requiredLevel what nodes must note in their data dirs; empty for 0
@@ -27,10 +29,23 @@ public record HeartbeatReply(
         OptionalInt requiredLevel,
         Optional<Long> stamp,
         Optional<List<Finding>> findings) {
+    /** Release 0.6.0 also takes it for no confirmation. */
+    public static final long NO_MAP = -1;
+
     public HeartbeatReply {
         Objects.requireNonNull(leader, "leader");
         Objects.requireNonNull(leaderHttpAddress, "leaderHttpAddress");
         lastSeenMs = Map.copyOf(lastSeenMs);
+    }
+
+    /**
+     * Whether the node may serve by that version. A leader of an older release names its map at any
+     * level.
+     */
+    public boolean confirmsMap() {
+        // Version 0 is that of a cluster that is being formed.
+        return mapVersion == 0
+                || (mapVersion > 0 && requiredLevel.orElse(0) >= ClusterLevel.OLDEST_SERVING);
     }
 
     /** With the nodes of an earlier reply, if this one tells of none. */

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Which data dirs a node has, in the order of the cluster map, with their ports and where they were
- * last seen. From level 4 on, each data dir has a copy.
+ * last seen. Each data dir has a copy, unless it was just migrated from below level 4.
  *
  * @param version of two copies the higher one counts; 0 while this is a guess by the configuration
  * @param prepared folders that have an identity, and that the map does not list yet
@@ -47,7 +47,7 @@ public record DirRoster(int format, long version, List<Entry> dirs, List<Entry> 
         return new DirRoster(FORMAT, 1, dirs, List.of());
     }
 
-    /** Below level 4 the map tells the ports: they begin at {@code raft-address}. */
+    /** Without a stored roster the map tells the ports: they begin at {@code raft-address}. */
     static DirRoster ofMap(List<DataDir> listed) {
         return EMPTY.following(
                 listed, 1, listed.stream().mapToInt(DirRoster::port).min().orElseThrow());

@@ -1,7 +1,6 @@
 package io.mirach.server.node.dir;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -166,7 +165,7 @@ public final class Disks implements AutoCloseable {
         }
     }
 
-    private static DirRoster parse(byte[] bytes) throws IOException {
+    static DirRoster parse(byte[] bytes) throws IOException {
         DirRoster read = Json.mapper().readValue(bytes, DirRoster.class);
         return read != null && read.format() == DirRoster.FORMAT ? read : DirRoster.EMPTY;
     }
@@ -211,9 +210,7 @@ public final class Disks implements AutoCloseable {
     }
 
     boolean lacksRoster(NodeDir dir) {
-        return dir.identity().orElseThrow().level() >= ClusterLevel.CHECKS_AT_APPLY
-                && roster.version() > 0
-                && !roster.equals(stored.get(dir));
+        return roster.version() > 0 && !roster.equals(stored.get(dir));
     }
 
     /** On the dir's own thread. */

@@ -329,11 +329,8 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
 
     /** What its leaders are told; never blocks. */
     WriteGate gate() {
-        if (level.getAsInt() >= ClusterLevel.WRITES_WAIT) {
-            WriteGate gate = stores.freeSpace().gate();
-            return gate.isFull() && mergesFit ? WriteGate.MERGES_ONLY : gate;
-        }
-        return stores.freeSpace().gate().admitsWrites() ? WriteGate.OPEN : WriteGate.FULL;
+        WriteGate gate = stores.freeSpace().gate();
+        return gate.isFull() && mergesFit ? WriteGate.MERGES_ONLY : gate;
     }
 
     // ---- Backfills.Dir ----

@@ -1,7 +1,6 @@
 package io.mirach.server.node.dir;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
 import io.mirach.os.AtomicFile;
 import io.mirach.protocol.Json;
@@ -32,20 +31,21 @@ import org.slf4j.LoggerFactory;
 public final class MapCache {
     private static final Logger LOG = LoggerFactory.getLogger(MapCache.class);
 
+    // Only read: the first two releases kept this instead of the topology.
     public static final String WHOLE = "cluster-map.json";
     public static final String TOPOLOGY = "topology.json";
     private static final long WRITE_PAUSE_MS = 500;
 
     private final NodeIdentity identity;
-    private final String name;
+
     private final ScheduledExecutorService thread;
     private final AtomicReference<ClusterImage> unwritten = new AtomicReference<>();
     // Not in the tasks: they pile up before a disk that hangs.
     private volatile byte @Nullable [] content;
 
-    private MapCache(NodeIdentity identity, String name, ScheduledExecutorService thread) {
+    private MapCache(NodeIdentity identity, ScheduledExecutorService thread) {
         this.identity = identity;
-        this.name = name;
+
         this.thread = thread;
     }
 
@@ -54,24 +54,16 @@ public final class MapCache {
             NodeIdentity identity,
             ScheduledExecutorService diskThread,
             ScheduledExecutorService mapThread) {
-        // Two names: older releases would take a topology for a map without volumes.
-        MapCache whole = new MapCache(identity, WHOLE, diskThread);
-        MapCache topology = new MapCache(identity, TOPOLOGY, diskThread);
+        MapCache cache = new MapCache(identity, diskThread);
         Optional<ClusterImage> kept = newest(identity, TOPOLOGY);
-        if (kept.isPresent() && identity.level() >= ClusterLevel.MAP_IN_PARTS) {
+        if (kept.isPresent()) {
             delete(identity, WHOLE);
         }
         ClusterMap map =
                 new ClusterMap(
                         newest(identity, WHOLE).orElseGet(identity::bootstrapImage), mapThread);
         kept.ifPresent(map::publishTopology);
-        map.onTopology(image -> topology.keep(image.topology()));
-        map.onImage(
-                image -> {
-                    if (identity.level() < ClusterLevel.MAP_IN_PARTS) {
-                        whole.keep(image);
-                    }
-                });
+        map.onTopology(image -> cache.keep(image.topology()));
         return map;
     }
 
@@ -125,7 +117,7 @@ public final class MapCache {
         }
     }
 
-    private static Optional<ClusterImage> read(Path file, UUID clusterId) {
+    static Optional<ClusterImage> read(Path file, UUID clusterId) {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
@@ -154,7 +146,7 @@ public final class MapCache {
             throw new UncheckedIOException(e);
         }
         for (Disk disk : identity.disks().sound()) {
-            disk.use("The map cannot be kept", dir -> write(dir.path().resolve(name)));
+            disk.use("The map cannot be kept", dir -> write(dir.path().resolve(TOPOLOGY)));
         }
     }
 

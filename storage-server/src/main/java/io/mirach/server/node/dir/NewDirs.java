@@ -1,11 +1,9 @@
 package io.mirach.server.node.dir;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
-import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.node.config.NodeConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -33,9 +31,6 @@ public final class NewDirs {
 
     /** See {@link io.mirach.server.admin.NodeControl#prepareDir}. */
     public synchronized DataDir prepare(String folder) {
-        if (identity.level() < ClusterLevel.CHECKS_AT_APPLY) {
-            throw MetaGroup.levelTooLow(ClusterLevel.CHECKS_AT_APPLY, "adding a disk");
-        }
         Path path = pathOf(folder);
         Optional<Disk> known = disks.at(path);
         if (known.filter(Disk::isLocked).isPresent()) {

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * mirach-dir.json    who it is; missing until the node is initialised
  * secured            empty; says that the node must not serve without its state-dir
- * disks.json         all data dirs of the node, from level 4 on
+ * disks.json         all data dirs of the node
  * cluster-time       as of the last minute, from level 7 on
  * counters           by which peers notice that it was restored, from level 7 on
  * lock
@@ -52,8 +52,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class NodeDir implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeDir.class);
-    private static final String IDENTITY_FILE = "mirach-dir.json";
-    private static final String LOCK_FILE = "lock";
+    static final String IDENTITY_FILE = "mirach-dir.json";
+    static final String LOCK_FILE = "lock";
     private static final String SECURED_FILE = "secured";
 
     private final Path path;
@@ -142,7 +142,7 @@ public final class NodeDir implements AutoCloseable {
         }
     }
 
-    private static FileChannel lock(Path path) throws IOException {
+    static FileChannel lock(Path path) throws IOException {
         FileChannel channel =
                 FileChannel.open(
                         path.resolve(LOCK_FILE),
@@ -167,8 +167,7 @@ public final class NodeDir implements AutoCloseable {
         return channel;
     }
 
-    private static Optional<DirIdentity> readIdentity(Path path, String nodeName)
-            throws IOException {
+    static Optional<DirIdentity> readIdentity(Path path, String nodeName) throws IOException {
         Path file = path.resolve(IDENTITY_FILE);
         if (!Files.exists(file)) {
             requireNothingElse(path);

@@ -18,7 +18,6 @@ import io.mirach.model.VolumeTable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
-import io.mirach.server.metadata.MetaRebuild;
 import io.mirach.server.node.config.NodeCapacity;
 import io.mirach.server.node.config.NodeConfig;
 import java.io.IOException;
@@ -27,6 +26,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class NodeIdentity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
-    private static final String VERSION = version();
+    static final String VERSION = version();
     private static final long STARTED_AT_MS = ManagementFactory.getRuntimeMXBean().getStartTime();
 
     private final NodeConfig config;
@@ -69,6 +69,9 @@ public final class NodeIdentity implements AutoCloseable {
      * opened are left out, if another one makes this node a member. Blocks.
      */
     public static NodeIdentity open(NodeConfig config) throws IOException {
+        if (OlderDirs.needMigration(config)) {
+            throw OlderDirs.refusal(config);
+        }
         NodeIdentity identity = new NodeIdentity(config);
         try {
             identity.read();
@@ -101,13 +104,19 @@ public final class NodeIdentity implements AutoCloseable {
         if (known.isEmpty()) {
             return;
         }
-        requireTogether(known);
+        Map<Path, DirIdentity> identities = new LinkedHashMap<>();
+        known.forEach(dir -> identities.put(dir.path(), dir.identity().orElseThrow()));
+        requireTogether(identities);
         membership =
                 known.stream()
                         .flatMap(dir -> dir.identity().stream())
                         .max(Comparator.comparingLong(DirIdentity::generation));
         known.forEach(
                 dir -> required.accumulateAndGet(dir.identity().orElseThrow().level(), Math::max));
+        if (required.get() < ClusterLevel.OLDEST_SERVING) {
+            // Its disk was mounted just now, or answered late.
+            throw OlderDirs.refusal(config);
+        }
         if (disks.roster().version() == 0) {
             disks.guessRoster(
                     MapCache.keptNode(this, config.name())
@@ -117,26 +126,27 @@ public final class NodeIdentity implements AutoCloseable {
         noteLevel();
     }
 
-    private static void requireTogether(List<NodeDir> known) {
+    static void requireTogether(Map<Path, DirIdentity> known) {
+        Map.Entry<Path, DirIdentity> first = known.entrySet().iterator().next();
         Map<UUID, Path> paths = new HashMap<>();
-        for (NodeDir dir : known) {
-            if (!clusterId(dir).equals(clusterId(known.get(0)))) {
+        for (Map.Entry<Path, DirIdentity> dir : known.entrySet()) {
+            if (!dir.getValue().clusterId().equals(first.getValue().clusterId())) {
                 throw new MirachException(
                         ErrorCode.WRONG_CLUSTER,
                         "data dirs "
-                                + known.get(0).path()
+                                + first.getKey()
                                 + " and "
-                                + dir.path()
+                                + dir.getKey()
                                 + " belong to different clusters");
             }
-            Path twin = paths.put(dir.identity().orElseThrow().dirId(), dir.path());
+            Path twin = paths.put(dir.getValue().dirId(), dir.getKey());
             if (twin != null) {
                 throw new MirachException(
                                 ErrorCode.CONFLICT,
                                 "data dirs "
                                         + twin
                                         + " and "
-                                        + dir.path()
+                                        + dir.getKey()
                                         + " are copies of one disk")
                         .withRemedy("name only the newer one under data-dirs");
             }
@@ -149,10 +159,6 @@ public final class NodeIdentity implements AutoCloseable {
                 && disks.all().stream()
                         .anyMatch(
                                 disk -> disk.sight().id().isPresent() && disk.identity().isEmpty());
-    }
-
-    private static UUID clusterId(NodeDir dir) {
-        return dir.identity().orElseThrow().clusterId();
     }
 
     /** That of its data dirs; empty if none belongs to any. */
@@ -208,14 +214,8 @@ public final class NodeIdentity implements AutoCloseable {
 
     /** Notes a recovered meta group in the data dirs, for the next start. Blocks. */
     public synchronized void follow(UUID metaGroupId, List<MetaMember> members) {
-        raise(MetaRebuild.LEVEL);
-        membership = membership.map(known -> known.following(metaGroupId, members));
-        Disks.awaitEach(disks.sound(), this::update);
-    }
 
-    /** As {@link #raise}, but blocks until it is done. */
-    public void raiseNow(int level) {
-        raise(level);
+        membership = membership.map(known -> known.following(metaGroupId, members));
         Disks.awaitEach(disks.sound(), this::update);
     }
 
@@ -260,6 +260,13 @@ public final class NodeIdentity implements AutoCloseable {
     public synchronized void initialise(NodeInitRequest request) {
         int level = request.level().orElse(0);
         requireAble(level);
+        if (level < ClusterLevel.OLDEST_SERVING) {
+            throw new MirachException(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            "node '%s' joins no cluster below level %d"
+                                    .formatted(config.name(), ClusterLevel.OLDEST_SERVING))
+                    .withRemedy("upgrade the cluster first; see docs/upgrade.md");
+        }
         List<Disks.Place> places = disks.places();
         if (request.dataDirIds().size() != places.size()) {
             throw new MirachException(
@@ -342,7 +349,11 @@ public final class NodeIdentity implements AutoCloseable {
         dirs().stream()
                 .mapToInt(dir -> dir.identity().orElseThrow().level())
                 .min()
-                .ifPresent(level -> noted.accumulateAndGet(level, Math::max));
+                // A dir that missed the migration opens no store until it is marked.
+                .ifPresent(
+                        level ->
+                                noted.accumulateAndGet(
+                                        Math.max(level, ClusterLevel.OLDEST_SERVING), Math::max));
     }
 
     /** Begins to keep releases below a level out of all data dirs, for good. Never blocks. */

@@ -11,6 +11,8 @@ import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.node.config.NodeCapacity;
 import io.mirach.server.placement.ClusterSight;
@@ -24,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -31,9 +34,6 @@ import java.util.stream.Collectors;
 
 /** Draws the ids of a new cluster and chooses its groups' members. */
 final class InitPlanner {
-    // They tell no limit, and have 512 MiB of heap whatever their disks.
-    private static final int REPLICAS_OF_OLDER_NODES = 16;
-
     private InitPlanner() {}
 
     /**
@@ -53,6 +53,7 @@ final class InitPlanner {
         List<StorageNode> metaNodes = ReplicaPlacement.metaMembers(nodes.values(), self);
         List<NodeInitRequest.MetaMember> metaMembers =
                 metaNodes.stream().map(InitPlanner::metaMember).toList();
+        views.values().forEach(InitPlanner::requireRecent);
         int level =
                 views.values().stream().mapToInt(view -> view.level().orElse(0)).min().orElse(0);
 
@@ -73,16 +74,14 @@ final class InitPlanner {
                                                         .map(DataDir::id)
                                                         .toList(),
                                                 metaMembers,
-                                                NodeInitRequest.levelField(level)),
+                                                OptionalInt.of(level)),
                                         false)));
         Pool pool =
                 Pool.first(
-                        level < ClusterLevel.POOLS
-                                ? Pool.DEFAULT_CLASS
-                                : firstClass(views.values()),
+                        firstClass(views.values()),
                         Optional.of(placementGroups).filter(count -> count > 0));
         List<NodeCommand.NewGroup> groups =
-                place(views.values(), nodes, pool, level).stream()
+                place(views.values(), nodes, pool).stream()
                         .map(
                                 choice ->
                                         new NodeCommand.NewGroup(
@@ -105,7 +104,16 @@ final class InitPlanner {
                         metaReplicas,
                         List.copyOf(nodes.values()),
                         groups,
-                        Optional.of(pool).filter(any -> level >= ClusterLevel.POOLS)));
+                        Optional.of(pool)));
+    }
+
+    private static void requireRecent(NodeView view) {
+        if (view.level().orElse(0) < ClusterLevel.OLDEST_SERVING) {
+            throw new MirachException(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            "node '" + view.name() + "' runs a release before 0.6.0")
+                    .withRemedy("install this release on all nodes");
+        }
     }
 
     /**
@@ -132,12 +140,12 @@ final class InitPlanner {
      * node.
      */
     private static List<ReplicaPlacement.Choice> place(
-            Collection<NodeView> views, Map<String, StorageNode> nodes, Pool pool, int level) {
+            Collection<NodeView> views, Map<String, StorageNode> nodes, Pool pool) {
         Map<UUID, ClusterSight.Room> rooms = new HashMap<>();
         Map<String, Integer> maxReplicas = new HashMap<>();
         for (NodeView view : views) {
             if (pool.fixedGroups().isEmpty()) {
-                maxReplicas.put(view.name(), view.maxReplicas().orElse(REPLICAS_OF_OLDER_NODES));
+                maxReplicas.put(view.name(), view.maxReplicas().orElseThrow());
             }
             for (int i = 0; i < view.dataDirs().size(); i++) {
                 DataDirView dir = view.dataDirs().get(i);
@@ -145,15 +153,7 @@ final class InitPlanner {
                 rooms.put(
                         requireNonNull(nodes.get(view.name())).dataDirs().get(i).id(),
                         new ClusterSight.Room(
-                                0,
-                                bytes,
-                                bytes,
-                                true,
-                                false,
-                                dir.path(),
-                                level < ClusterLevel.POOLS
-                                        ? Pool.DEFAULT_CLASS
-                                        : dir.deviceClass()));
+                                0, bytes, bytes, true, false, dir.path(), dir.deviceClass()));
             }
         }
         return ReplicaPlacement.first(nodes.values(), rooms, maxReplicas, pool);

@@ -79,8 +79,7 @@ class StuckGroupTest {
     private final EventLoops loops = EventLoops.start("test", 1);
     private final NodeConnections connections =
             new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
-    private final DirectMetaLog log =
-            new DirectMetaLog(MetaFixtures.after(MetaFixtures.form()), state -> publish());
+    private final DirectMetaLog log = new DirectMetaLog(MetaFixtures.serving(), state -> publish());
     private final ClusterMap map = new ClusterMap(log.state().image().orElseThrow(), thread);
     private long nanos;
     private final NodeObservations observations = new NodeObservations(() -> nanos, () -> 3);
@@ -95,6 +94,7 @@ class StuckGroupTest {
         ClusterRouting routing =
                 new ClusterRouting(map::image, connections, loops.next(), RoutingConfig.DEFAULT);
         MetaGroup meta = new MetaGroup(() -> Optional.of(log), routing);
+        meta.reached(log.state(), 0);
         AttachmentTerms terms = new AttachmentTerms(Duration.ofSeconds(30), () -> nanos);
         Verification verification =
                 new Verification(

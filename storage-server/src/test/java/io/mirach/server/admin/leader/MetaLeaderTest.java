@@ -43,6 +43,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Requests at a leader whose placement groups answer only when the test says so. */
@@ -54,10 +55,8 @@ class MetaLeaderTest {
             new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
     private final DirectMetaLog log =
             new DirectMetaLog(
-                    MetaFixtures.after(
-                            MetaFixtures.form(),
-                            MetaFixtures.create("vm1"),
-                            new VolumeCommand.VolumeOpened(VOLUME)),
+                    MetaFixtures.serving(
+                            MetaFixtures.create("vm1"), new VolumeCommand.VolumeOpened(VOLUME)),
                     this::applied);
     private final ClusterMap map = new ClusterMap(log.state().image().orElseThrow(), loops.next());
     private final MetaGroup meta =
@@ -82,6 +81,11 @@ class MetaLeaderTest {
     private void applied(MetaState state) {
         meta.reached(state, 0);
         map.publish(state.image().orElseThrow());
+    }
+
+    @BeforeEach
+    void lead() {
+        applied(log.state());
     }
 
     @AfterEach

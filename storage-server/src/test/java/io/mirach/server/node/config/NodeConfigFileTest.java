@@ -207,7 +207,7 @@ class NodeConfigFileTest {
         try (NodeIdentity node = NodeIdentity.open(first)) {
             node.initialise(
                     new NodeInitRequest(
-                            new UUID(1, 1), new UUID(1, 2), List.of(new UUID(0, 1)), List.of(), 4));
+                            new UUID(1, 1), new UUID(1, 2), List.of(new UUID(0, 1)), List.of(), 6));
             NewDirs dirs = new NewDirs(first, node, id -> false);
             Files.writeString(folder.resolve("node.yaml"), both + "device-clas: nvme");
             assertThatThrownBy(() -> dirs.prepare(two)).hasMessageContaining("device-clas");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.NodeInitRequest;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.Json;
@@ -44,9 +45,9 @@ class NodeIdentityTest {
         return new NodeInitRequest(new UUID(1, 1), new UUID(1, 2), IDS, List.of(), level);
     }
 
-    private StorageNode initialised(int level) throws IOException {
+    private StorageNode initialised() throws IOException {
         try (NodeIdentity node = NodeIdentity.open(config)) {
-            node.initialise(request(level));
+            node.initialise(request(ClusterLevel.OLDEST_SERVING));
             return node.asStorageNode();
         }
     }
@@ -60,7 +61,7 @@ class NodeIdentityTest {
 
     @Test
     void dirsKeepTheirPortsWhereverTheyAreMounted() throws IOException {
-        StorageNode before = initialised(4);
+        StorageNode before = initialised();
         pullTheFirstAndSwapTheOthers();
 
         try (NodeIdentity node = NodeIdentity.open(config)) {
@@ -69,42 +70,51 @@ class NodeIdentityTest {
                     .map(view -> Path.of(view.path()))
                     .containsExactly(dir(0), dir(2), dir(1));
             assertThat(node.view().initialised()).isFalse();
-            assertThat(node.level()).isEqualTo(4);
+            assertThat(node.level()).isEqualTo(ClusterLevel.OLDEST_SERVING);
         }
     }
 
     @Test
-    void belowLevelFourTheKeptMapTellsThePorts() throws IOException {
-        StorageNode before = initialised(3);
+    void withoutAListOfDisksTheKeptMapTellsThePorts() throws IOException {
+        StorageNode before = initialised();
         try (NodeIdentity node = NodeIdentity.open(config)) {
             Json.mapper()
                     .writeValue(
                             dir(1).resolve("topology.json").toFile(),
                             node.bootstrapImage().withNodes(Map.of(before.name(), before)));
         }
+        for (Path dir : config.dataDirs()) {
+            Files.delete(dir.resolve(DirRoster.FILE));
+        }
         pullTheFirstAndSwapTheOthers();
 
         try (NodeIdentity node = NodeIdentity.open(config)) {
             assertThat(node.asStorageNode()).isEqualTo(before);
-            assertThat(dir(1).resolve(DirRoster.FILE)).doesNotExist();
-            assertRefused(new NewDirs(config, node, id -> false), dir(0), "level 4");
+            node.update(node.disks().at(dir(1)).orElseThrow()).join();
+            assertThat(dir(1).resolve(DirRoster.FILE)).exists();
+        }
+    }
 
-            node.raise(4);
-            await().until(() -> Files.exists(dir(1).resolve(DirRoster.FILE)));
+    @Test
+    void aNodeJoinsNoClusterBelowLevelSix() throws IOException {
+        try (NodeIdentity node = NodeIdentity.open(config)) {
+            assertThatThrownBy(() -> node.initialise(request(5)))
+                    .hasMessageContaining("below level 6");
+            assertThat(node.clusterId()).isEmpty();
         }
     }
 
     @Test
     void anInitThatWasCutOffGoesOn() throws IOException {
-        StorageNode before = initialised(3);
+        StorageNode before = initialised();
         Files.move(dir(2), folder.resolve("never-written"));
 
-        assertThat(initialised(3)).isEqualTo(before);
+        assertThat(initialised()).isEqualTo(before);
     }
 
     @Test
     void damagedDirsAreLeftOutUnlessAllAre() throws IOException {
-        StorageNode before = initialised(4);
+        StorageNode before = initialised();
         Files.writeString(dir(0).resolve("mirach-dir.json"), "");
         Files.writeString(dir(1).resolve("mirach-dir.json"), "{bad");
         try (NodeIdentity node = NodeIdentity.open(config)) {
@@ -118,7 +128,7 @@ class NodeIdentityTest {
 
     @Test
     void twoCopiesOfOneDiskAreRefused() throws IOException {
-        initialised(4);
+        initialised();
         Files.write(
                 dir(1).resolve("mirach-dir.json"),
                 Files.readAllBytes(dir(0).resolve("mirach-dir.json")));
@@ -129,7 +139,7 @@ class NodeIdentityTest {
 
     @Test
     void aNodeWithEmptyFoldersNoticesADiskThatIsMountedLater() throws IOException {
-        initialised(4);
+        initialised();
         for (int i = 0; i < 3; i++) {
             Files.move(dir(i), folder.resolve("disk-" + i));
         }
@@ -154,7 +164,7 @@ class NodeIdentityTest {
                                                 Optional.empty(),
                                                 Optional.empty(),
                                                 false));
-        List<DataDir> listed = new ArrayList<>(initialised(4).dataDirs());
+        List<DataDir> listed = new ArrayList<>(initialised().dataDirs());
         Path added = Files.createDirectory(folder.resolve("added"));
         DataDir prepared;
         try (NodeIdentity node = NodeIdentity.open(config)) {
@@ -188,7 +198,7 @@ class NodeIdentityTest {
 
     @Test
     void onlyAnEmptyFolderOfItsOwnIsTaken() throws IOException {
-        initialised(4);
+        initialised();
         try (NodeIdentity node = NodeIdentity.open(config)) {
             NewDirs dirs = new NewDirs(config, node, id -> false);
             assertRefused(dirs, Path.of("relative"), "absolute path");
