@@ -30,7 +30,6 @@ import io.mirach.server.time.ClusterClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntSupplier;
 
 /**
  * What a node knows and plans while it leads the meta group. None of it is logged: each leader
@@ -55,7 +54,6 @@ final class MetaLeadership implements Outlook {
     private final long trashKeepMs;
     private final SealTerms sealTerms;
     private final ClusterClock clock;
-    private final IntSupplier level;
     private volatile long term = -1;
 
     // Confined to the reconciler's thread.
@@ -77,8 +75,7 @@ final class MetaLeadership implements Outlook {
             MoveDriver moves,
             SealTerms sealTerms,
             NodeConfig config,
-            ClusterClock clock,
-            IntSupplier level) {
+            ClusterClock clock) {
         this.observations = observations;
         this.terms = terms;
         this.certification = certification;
@@ -87,7 +84,6 @@ final class MetaLeadership implements Outlook {
         this.moves = moves;
         this.sealTerms = sealTerms;
         this.clock = clock;
-        this.level = level;
         this.agenda = newAgenda();
         this.replaceAfterMs = config.replication().replaceAfter().toMillis();
         this.trashKeepMs = config.trashKeep().toMillis();

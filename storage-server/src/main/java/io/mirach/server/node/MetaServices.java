@@ -131,8 +131,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         moves,
                         new SealTerms(Scheduler::nanoTime),
                         config,
-                        links.security().clock(),
-                        () -> meta.state().level().inForce());
+                        links.security().clock());
         this.stocktaking = new Stocktaking(groupOrders::volumes, meta::propose, groupOrders::log);
         // The published map follows a moment later, and steps must not be behind their plan.
         Supplier<ClusterImage> planned = () -> meta.state().image().orElseGet(links.map()::image);

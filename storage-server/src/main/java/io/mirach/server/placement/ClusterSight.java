@@ -54,7 +54,6 @@ public record ClusterSight(
      * @param availableBytes free on its file system
      * @param capacityBytes of its file system without reserved blocks, which {@code df} leaves out
      *     of its percentage too
-     * @param ample whether that is enough for more
      * @param low whether it is so little that writes are refused
      * @param fileSystem equal for data dirs that share their space
      */
@@ -62,7 +61,6 @@ public record ClusterSight(
             long usedBytes,
             long availableBytes,
             long capacityBytes,
-            boolean ample,
             boolean low,
             String fileSystem,
             String deviceClass) {

@@ -47,7 +47,7 @@ class ComparisonTest {
             Consumer<VerificationView> progress,
             CompletableFuture<Verification.Outcome> outcome) {}
 
-    private MetaState state = MetaFixtures.secured(ClusterLevel.CHECKS_AT_APPLY, false);
+    private MetaState state = MetaFixtures.secured(ClusterLevel.OLDEST_SERVING, false);
     private final ProofLedger ledger = new ProofLedger(() -> state, () -> true, this::log);
     private Asked asked;
     private long nanos;

@@ -202,8 +202,7 @@ class ClusterAtRestTest {
                         moves,
                         new SealTerms(() -> nanos()),
                         new InProcessCluster(folder, 1).config(0),
-                        clock,
-                        () -> ClusterLevel.NEWEST);
+                        clock);
 
         private CompletableFuture<Void> order(GroupOrder order) {
             groupOrders.add(order);

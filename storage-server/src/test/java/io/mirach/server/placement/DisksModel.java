@@ -82,6 +82,6 @@ final class DisksModel {
     }
 
     static ClusterSight.Room emptyRoom(UUID dir) {
-        return new ClusterSight.Room(1, 100, 100, true, false, dir.toString(), Pool.DEFAULT_CLASS);
+        return new ClusterSight.Room(1, 100, 100, false, dir.toString(), Pool.DEFAULT_CLASS);
     }
 }

@@ -82,7 +82,7 @@ class FiveReplicasTest {
                         rooms.put(
                                 dir,
                                 new ClusterSight.Room(
-                                        TIB, 0, TIB, false, true, "full", Pool.DEFAULT_CLASS)));
+                                        TIB, 0, TIB, true, "full", Pool.DEFAULT_CLASS)));
         return PlacementDriver.plan(
                 cluster.image(),
                 new ClusterSight(

@@ -43,7 +43,6 @@ class ReplicaPlacementTest {
                                                         0,
                                                         100,
                                                         100,
-                                                        true,
                                                         false,
                                                         dir.toString(),
                                                         Pool.DEFAULT_CLASS)));

@@ -87,9 +87,7 @@ public final class SimulatedCluster {
             UUID id = newId();
             dirs.add(new DataDir(id, name + ":" + dirs.size()));
             empty.put(
-                    id,
-                    new ClusterSight.Room(
-                            0, bytes, bytes, true, false, id.toString(), deviceClass));
+                    id, new ClusterSight.Room(0, bytes, bytes, false, id.toString(), deviceClass));
         }
         StorageNode node = nodeOf(name, dirs, name + ":80", name + ":81", zone, rack, Map.of());
         if (state.image().isEmpty()) {
@@ -205,7 +203,6 @@ public final class SimulatedCluster {
                                                 used,
                                                 was.capacityBytes() - used,
                                                 was.capacityBytes(),
-                                                garbageUpTo == 0,
                                                 full.contains(dir),
                                                 was.fileSystem(),
                                                 was.deviceClass()));

@@ -168,7 +168,6 @@ public final class HeardDisks {
                                 dir.usedBytes(),
                                 dir.availableBytes(),
                                 dir.capacityBytes() - dir.reservedBytes().orElse(0),
-                                dir.room() == Room.AMPLE,
                                 dir.room() == Room.LOW,
                                 heartbeat.node().name() + " " + fileSystem,
                                 report(heartbeat, dir.dataDir())

@@ -153,7 +153,7 @@ final class InitPlanner {
                 rooms.put(
                         requireNonNull(nodes.get(view.name())).dataDirs().get(i).id(),
                         new ClusterSight.Room(
-                                0, bytes, bytes, true, false, dir.path(), dir.deviceClass()));
+                                0, bytes, bytes, false, dir.path(), dir.deviceClass()));
             }
         }
         return ReplicaPlacement.first(nodes.values(), rooms, maxReplicas, pool);

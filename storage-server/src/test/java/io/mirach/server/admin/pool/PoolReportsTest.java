@@ -96,9 +96,7 @@ class PoolReportsTest {
         cluster.fill(GIB, 0);
         Map<UUID, Room> rooms = new HashMap<>(cluster.sight().rooms());
         var node = cluster.image().nodes().values().iterator().next();
-        rooms.put(
-                node.dataDirs().get(0).id(),
-                new Room(DISK, 0, DISK, false, true, "full", "default"));
+        rooms.put(node.dataDirs().get(0).id(), new Room(DISK, 0, DISK, true, "full", "default"));
         Set<String> up = new HashSet<>(cluster.sight().up());
         assertThat(freeBytes(new PoolSpace(cluster.image(), rooms, cluster.bytesOfGroup, up)))
                 .isZero();
