@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.LayerId;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.Checksum;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.format.LayerRecord;
+import io.mirach.server.store.format.SlotState;
+import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.read.StoredBlock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -18,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -93,7 +98,8 @@ class FailingDiskTest {
         openStores();
         try {
             assertThatThrownBy(this::readBlock).isInstanceOf(DamagedBlockException.class);
-            assertThatThrownBy(() -> store.copy(LAYER, 0)).isInstanceOf(StoreException.class);
+            assertThatThrownBy(() -> store.copy(LAYER, 0))
+                    .isInstanceOf(DamagedBlockException.class);
             assertThat(store.readForPatch(LAYER, 0, Unpooled.buffer(4096)))
                     .isEqualTo(StoredBlock.DAMAGED);
             putBlock(2);
@@ -123,6 +129,19 @@ class FailingDiskTest {
         Arrays.fill(bytes, (byte) 7);
         ByteBuf data = Unpooled.wrappedBuffer(bytes);
         try (ChunkBatch batch = store.begin()) {
+            VolumeId volume = new VolumeId(1);
+            batch.putVolume(
+                    new VolumeRecord(
+                            volume,
+                            LAYER,
+                            1 << 20,
+                            1 << 20,
+                            -1,
+                            0,
+                            SlotState.NEVER_MOVED,
+                            Optional.empty()));
+            batch.putLayer(
+                    new LayerRecord(LAYER, volume, Optional.empty(), false, Optional.empty()));
             batch.putBlock(LAYER, 0, Checksum.of(data, 0, 4096), data, 0);
             batch.commit(new LogPosition(1, index));
         }
