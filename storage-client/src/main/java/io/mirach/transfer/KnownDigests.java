@@ -1,12 +1,9 @@
 package io.mirach.transfer;
 
-import io.mirach.admin.AdminClient;
 import io.mirach.admin.SnapshotView;
 import io.mirach.client.OpenSnapshot;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.SnapshotName;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Comparator;
@@ -71,16 +68,8 @@ final class KnownDigests {
      */
     void record(SnapshotView snapshot, ContentDigest digest, PrintWriter err)
             throws InterruptedException {
-        AdminClient admin = connection.chosen().admin();
         SnapshotName name = new SnapshotName(connection.chosen().name(), snapshot.name());
-        try {
-            connection.recordDigest(name, digest);
-        } catch (MirachException e) {
-            // Below level 4 a wrong digest cannot be replaced. Nothing here rests on it.
-            if (e.code() != ErrorCode.CHECKSUM_MISMATCH || admin.snapshot(name).digestConfirmed()) {
-                throw e;
-            }
-        }
+        connection.recordDigest(name, digest);
         if (snapshot.digest().filter(known -> !known.equals(digest.toString())).isPresent()) {
             err.println(
                     "warning: the digest that was recorded for "

@@ -1,4 +1,4 @@
-import { Failure, get, v1 } from "../../api/http.js";
+import { get, v1 } from "../../api/http.js";
 import { post } from "../../forms/orders.js";
 import { someOf } from "../../text/words.js";
 
@@ -36,13 +36,7 @@ export const NAME_FIELD = {
 /** Empty while there is nothing to choose. */
 export async function poolNames() {
   /** @type {Pool[]} */
-  const pools = await get(v1`/pools`).catch((thrown) => {
-    // During an upgrade the meta leader may not know the route yet.
-    if (Failure.of(thrown).status === 404) {
-      return [];
-    }
-    throw thrown;
-  });
+  const pools = await get(v1`/pools`);
   return pools.length > 1 ? pools.map(({ name }) => name) : [];
 }
 

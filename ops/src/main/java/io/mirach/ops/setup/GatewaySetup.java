@@ -70,8 +70,7 @@ final class GatewaySetup {
             Files.deleteIfExists(mark);
         }
         service.start();
-        // A gateway that the operator has started may run a release that leaves no mark.
-        if (config.listens() && (starts || file.state() == ManagedConfig.State.GENERATED)) {
+        if (config.listens()) {
             service.await(
                     () ->
                             Files.exists(mark)

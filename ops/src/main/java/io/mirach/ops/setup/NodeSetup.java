@@ -171,8 +171,7 @@ final class NodeSetup {
         try {
             return Optional.of(new Invited(Tokens.check(token)));
         } catch (MirachException e) {
-            // A cluster before 0.5.0 has no such check, and takes nodes that were configured by
-            // hand.
+            // A kept configuration is not changed, so any refusal can wait for the join.
             if (service.config().isKept(service.hasJoined())
                     ? e.code().handling() == ErrorCode.Handling.FAIL
                     : e.code() == ErrorCode.UNAUTHENTICATED

@@ -13,7 +13,7 @@ import java.util.Optional;
 public record RecoverRequest(Optional<String> from, boolean acceptDataLoss, Boolean empty) {
     public RecoverRequest {
         from = Objects.requireNonNullElse(from, Optional.empty());
-        // Absent from what releases say that cannot do it.
+
         empty = Objects.requireNonNullElse(empty, false);
     }
 

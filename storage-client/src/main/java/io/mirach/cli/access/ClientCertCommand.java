@@ -115,7 +115,7 @@ final class ClientCertCommand implements Callable<Integer> {
         return ExitCode.OK.number();
     }
 
-    /** The cluster itself remembers only the keys that it revoked from level 4 on. */
+    /** The cluster does not remember the keys that it revoked before level 4. */
     private boolean isRevoked(PublicKey key, AccessClient cluster) {
         String id = Trust.idOf(Sha256.ofKey(key));
         return Files.exists(folder.resolve(ClientFolder.CERTIFICATE))

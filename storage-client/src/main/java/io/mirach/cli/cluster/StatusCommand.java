@@ -18,7 +18,6 @@ import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Printable;
 import java.io.PrintWriter;
 import java.util.List;
@@ -60,12 +59,8 @@ public final class StatusCommand extends ReadCommand<StatusView> {
     @Override
     protected StatusView fetch(AdminClient client) {
         StatusView status = client.status();
-        boolean hasMoves =
-                status.upgrade().filter(view -> view.level() >= ClusterLevel.MOVES).isPresent();
-        slots =
-                hasMoves && showsTable()
-                        ? new MoveClient(client).slotsIfKnown()
-                        : SlotMovesView.NONE;
+
+        slots = showsTable() ? new MoveClient(client).slotsIfKnown() : SlotMovesView.NONE;
         return status;
     }
 
