@@ -35,6 +35,7 @@ import io.mirach.model.backup.BackupStore;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.cluster.GroupOrder.OpenVolume;
+import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeHeartbeat.Backfill;
 import io.mirach.server.cluster.observation.NodeHeartbeat.DirUsage;
@@ -49,7 +50,6 @@ import io.mirach.server.store.space.Room;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
@@ -200,10 +200,36 @@ public final class TestRecords {
                 dirs,
                 replicas,
                 backfills,
-                Optional.of(
-                        new NodeHeartbeat.Levels(ClusterLevel.NEWEST, ClusterLevel.OLDEST_SERVING)),
-                Optional.empty(),
-                Optional.empty());
+                new NodeHeartbeat.Levels(ClusterLevel.NEWEST, ClusterLevel.OLDEST_SERVING),
+                new NodeHeartbeat.Reports(0, false),
+                run(0, List.of(), List.of(), Integer.MAX_VALUE));
+    }
+
+    /** A process that has served for a while, and has found no fault. */
+    public static NodeHeartbeat.Run run(
+            long id,
+            List<NodeHeartbeat.Outvoted> outvoted,
+            List<DiskReport> disks,
+            int maxReplicas) {
+        return new NodeHeartbeat.Run(
+                id,
+                outvoted,
+                false,
+                disks,
+                maxReplicas,
+                new ProbationReport(10_000, List.of(), List.of(), List.of()));
+    }
+
+    public static NodeHeartbeat heartbeat(StorageNode node, int newestLevel, int notedLevel) {
+        NodeHeartbeat plain = heartbeat(node, List.of(), List.of(), List.of());
+        return new NodeHeartbeat(
+                node,
+                List.of(),
+                List.of(),
+                List.of(),
+                new NodeHeartbeat.Levels(newestLevel, notedLevel),
+                plain.reports(),
+                plain.run());
     }
 
     /** A volume that begins empty. */
@@ -288,8 +314,7 @@ public final class TestRecords {
 
     public static NodeHeartbeat reporting(NodeHeartbeat heartbeat, ProbationReport report) {
         return heartbeat.with(
-                new NodeHeartbeat.Run(
-                        1, List.of(), false, List.of(), OptionalInt.empty(), Optional.of(report)));
+                new NodeHeartbeat.Run(1, List.of(), false, List.of(), Integer.MAX_VALUE, report));
     }
 
     public static VerificationView equalReplicas(PlacementGroup group) {

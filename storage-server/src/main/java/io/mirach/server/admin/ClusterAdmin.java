@@ -4,7 +4,6 @@ import io.mirach.admin.ClusterView;
 import io.mirach.admin.DfView;
 import io.mirach.admin.StatusView;
 import io.mirach.client.transport.NodeConnections;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -194,11 +193,6 @@ public final class ClusterAdmin {
 
     public EventRecorder eventRecorder(String node, Supplier<OptionalLong> unansweredMs) {
         return new EventRecorder(node, parts.meta(), statusAdmin(), parts.clock(), unansweredMs);
-    }
-
-    /** Fails with UNSUPPORTED_VERSION while the cluster awaits its migration. */
-    void requireServing(String what) {
-        leader.requireLevel(ClusterLevel.OLDEST_SERVING, what);
     }
 
     /** See {@link MetaLeader#outcomeOf}. */

@@ -51,7 +51,7 @@ record DryRuns(List<ApiRoutes.Row> rows) {
     private void checkOnLeader(
             ThisNode node, ClusterAdmin admin, Context request, DryRunRequest body)
             throws InterruptedException {
-        admin.requireServing("a dry run");
+
         DryRun run = new DryRun();
         ClusterAdmin dry = admin.in(run);
         for (DryRunRequest.Call call : body.calls()) {

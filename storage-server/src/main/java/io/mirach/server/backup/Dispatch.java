@@ -106,9 +106,7 @@ public final class Dispatch {
 
     /** New jobs for a worker that was heard. */
     public CompletableFuture<List<WorkView.Given>> jobs(String worker) {
-        if (meta.awaitsMigration()) {
-            return CompletableFuture.completedFuture(List.of());
-        }
+
         return CompletableFuture.allOf(endLapses(), applyPolicies(), expireDeleted())
                 .thenCombine(planned(worker), (applied, jobs) -> jobs);
     }

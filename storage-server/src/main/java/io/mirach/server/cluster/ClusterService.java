@@ -13,6 +13,7 @@ import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
@@ -45,6 +46,8 @@ import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.server.transport.WaitingReply;
 import io.mirach.tls.Authenticator;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -52,7 +55,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -140,7 +142,10 @@ public final class ClusterService {
                         (caller, request) -> register(caller, request, refusals)));
         handlers.put(
                 Opcode.HEARTBEAT,
-                RequestHandler.ofJson(NodeHeartbeat.class, (caller, beat) -> heartbeat(beat)));
+                (caller, body) ->
+                        heartbeat(readHeartbeat(body))
+                                .thenApply(
+                                        reply -> JsonBody.encode(reply, ByteBufAllocator.DEFAULT)));
         handlers.put(
                 Opcode.META_CHANGE,
                 RequestHandler.ofJson(
@@ -402,13 +407,30 @@ public final class ClusterService {
                 .thenApply(reply -> null);
     }
 
+    /** Those of releases before 0.6.0 lack fields, and are refused for their level. */
+    private NodeHeartbeat readHeartbeat(ByteBuf body) {
+        try {
+            return JsonBody.decode(body.retainedDuplicate(), NodeHeartbeat.class);
+        } catch (MirachException unreadable) {
+            NodeHeartbeat.Sender sender =
+                    JsonBody.decode(body.retainedDuplicate(), NodeHeartbeat.Sender.class);
+            requireLeader();
+            upgrade.admitNode(
+                    sender.node().name(),
+                    sender.levels().map(NodeHeartbeat.Levels::newest).orElse(0));
+            throw unreadable;
+        } finally {
+            body.release();
+        }
+    }
+
     CompletableFuture<HeartbeatReply> heartbeat(NodeHeartbeat heartbeat) {
         requireLeader();
         String node = heartbeat.node().name();
-        upgrade.admitNode(node, heartbeat.levels().map(NodeHeartbeat.Levels::newest).orElse(0));
+        upgrade.admitNode(node, heartbeat.levels().newest());
         Optional<NodeHeartbeat> whole = heartbeat.completedBy(observations.of(node));
         whole.ifPresent(observations::heard);
-        Optional<Long> stamp = whole.flatMap(NodeHeartbeat::stamp);
+        Optional<Long> stamp = whole.map(NodeHeartbeat::stamp);
         upgrade.tend();
         ClusterImage image = map.image();
         new NodeUpdates(meta, observations).heard(image, heartbeat.node());
@@ -424,10 +446,9 @@ public final class ClusterService {
                                                 ? HeartbeatReply.NO_MAP
                                                 : map.image().version(),
                                         news.lastSeenMs(node, image.nodes().keySet()),
-                                        OptionalInt.of(meta.state().level().required()),
+                                        meta.state().level().required(),
                                         stamp,
-                                        Optional.of(
-                                                observations.ranks().against(heartbeat.node()))));
+                                        observations.ranks().against(heartbeat.node())));
     }
 
     private void requireLeader() {

@@ -150,11 +150,15 @@ public final class MetaGroup {
             return log(command);
         }
         // A new leader may have yet to apply the raise.
-        return ready().thenCompose(
-                        ready ->
-                                refusalOf(command)
-                                        .map(CompletableFuture::<MetaReply>failedFuture)
-                                        .orElseGet(() -> log(command)));
+        return ready().thenRun(() -> requireTaken(command)).thenCompose(taken -> log(command));
+    }
+
+    /** Fails as {@link #propose} would for the level in force. For the leader. */
+    public void requireTaken(MetaCommand command) {
+        Optional<MirachException> refusal = refusalOf(command);
+        if (refusal.isPresent()) {
+            throw refusal.get();
+        }
     }
 
     private Optional<MirachException> refusalOf(MetaCommand command) {
@@ -167,7 +171,7 @@ public final class MetaGroup {
                                             + ClusterLevel.OLDEST_SERVING)
                             .withRemedy("mirach status"));
         }
-        return command.level() > Math.max(inForce, ClusterLevel.OLDEST_SERVING)
+        return command.level() > inForce
                 ? Optional.of(levelTooLow(command.level(), "this change"))
                 : Optional.empty();
     }

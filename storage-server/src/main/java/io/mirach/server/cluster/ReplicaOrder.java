@@ -22,7 +22,7 @@ public final class ReplicaOrder {
     /**
      * CREATE_REPLICA: create the receiver's replica of a new group. Idempotent.
      *
-     * @param firstLeader the data dir that should lead; older releases name none
+     * @param firstLeader the data dir that should lead
      */
     public record Create(
             UUID dataDir,

@@ -23,13 +23,13 @@ import java.util.stream.Stream;
  */
 public record StoredBytes(List<OfGroup> groups, Optional<VolumeId> next) {
     /**
-     * The question. Older releases heed only the groups.
+     * The question.
      *
      * @param totalsOf only these volumes, of which only {@link StoredShares#totalBytes} counts;
      *     empty for all
      * @param snapshotsOf the volumes whose snapshots are told apart; empty for all
      * @param from the first volume of a page; empty for one answer of any length
-     * @param scope what needs to be counted; releases below level 4 count all
+     * @param scope what needs to be counted
      */
     public record Query(
             List<PlacementGroupId> groups,

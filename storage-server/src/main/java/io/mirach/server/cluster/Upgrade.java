@@ -238,7 +238,7 @@ public final class Upgrade {
     }
 
     private Optional<NodeHeartbeat.Levels> levels(StorageNode node) {
-        return heartbeat(node).flatMap(NodeHeartbeat::levels);
+        return heartbeat(node).map(NodeHeartbeat::levels);
     }
 
     private boolean hasNoted(StorageNode node, int level) {

@@ -21,7 +21,6 @@ import io.mirach.server.probation.Probation;
 import io.mirach.server.telemetry.ClusterWatch;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -148,7 +147,7 @@ final class Heartbeats {
         try {
             noteLevel();
             NodeHeartbeat whole = whole();
-            if (!reported.spare(shortened(whole), map.get().nodes().size())
+            if (!reported.spare(reported.shorten(whole), map.get().nodes().size())
                     && underWay.compareAndSet(false, true)) {
                 beat(whole, DEADLINE).whenComplete((answer, failure) -> ended(failure));
             }
@@ -162,7 +161,7 @@ final class Heartbeats {
     /** A node that cannot note it holds up the raise, and serves on. */
     private void noteLevel() {
         try {
-            lastAnswer().ifPresent(reply -> identity.raise(reply.requiredLevel().orElse(0)));
+            lastAnswer().ifPresent(reply -> identity.raise(reply.requiredLevel()));
         } catch (MirachException e) {
             LOG.error("This node cannot take the cluster's level: {}", e.getMessage());
         }
@@ -179,40 +178,32 @@ final class Heartbeats {
     private NodeHeartbeat whole() {
         NodeHeartbeat whole =
                 new NodeHeartbeat(
-                                identity.asStorageNode(),
-                                dirs.usage(),
-                                groups.reports(),
-                                backfills.progress(),
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.empty())
-                        .with(
-                                new NodeHeartbeat.Run(
-                                        run,
-                                        groups.outvoted(),
-                                        groups.awaitsMap(),
-                                        dirs.reports(),
-                                        OptionalInt.of(NodeCapacity.maxReplicas()),
-                                        Optional.of(probation.report())));
-
+                        identity.asStorageNode(),
+                        dirs.usage(),
+                        groups.reports(),
+                        backfills.progress(),
+                        new NodeHeartbeat.Levels(ClusterLevel.NEWEST, identity.level()),
+                        new NodeHeartbeat.Reports(0, false),
+                        new NodeHeartbeat.Run(
+                                run,
+                                groups.outvoted(),
+                                groups.awaitsMap(),
+                                dirs.reports(),
+                                NodeCapacity.maxReplicas(),
+                                probation.report()));
         watch.replicas(whole.replicas(), map.get());
         return whole;
     }
 
-    private NodeHeartbeat shortened(NodeHeartbeat whole) {
-        return reported.shorten(
-                whole, new NodeHeartbeat.Levels(ClusterLevel.NEWEST, identity.level()));
-    }
-
     /** Beats now; completes with the leader's answer, which says who leads. */
     private CompletableFuture<HeartbeatReply> beat(NodeHeartbeat whole, Duration deadline) {
-        NodeHeartbeat heartbeat = shortened(whole);
+        NodeHeartbeat heartbeat = reported.shorten(whole);
         return send(heartbeat, deadline)
                 .thenCompose(
                         reply ->
                                 reported.answered(heartbeat, reply)
                                         ? CompletableFuture.completedFuture(reply)
-                                        : send(shortened(whole), deadline))
+                                        : send(reported.shorten(whole), deadline))
                 .thenApply(
                         reply -> {
                             lastAnswer = Optional.of(new Answer(reply, Scheduler.nanoTime()));

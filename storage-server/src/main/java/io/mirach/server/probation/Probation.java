@@ -186,8 +186,8 @@ public final class Probation {
      *
      * @param findings what it holds against this node's dirs
      */
-    public void heardLeader(String leader, Optional<List<Finding>> findings) {
-        heard(ofLeaders, leader, findings.orElse(List.of()));
+    public void heardLeader(String leader, List<Finding> findings) {
+        heard(ofLeaders, leader, findings);
     }
 
     private void heard(HeardFindings from, String source, List<Finding> findings) {

@@ -1,6 +1,7 @@
 package io.mirach.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutingConfig;
@@ -8,6 +9,9 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Caller;
+import io.mirach.protocol.JsonBody;
+import io.mirach.protocol.Opcode;
 import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.HeartbeatReply;
@@ -15,9 +19,13 @@ import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.transport.RequestHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -84,6 +92,37 @@ class ReturningLeaderTest {
         nanos += Duration.ofMinutes(1).toNanos();
         assertThat(beat(elsewhere)).isNotDone();
         assertThat(log.logged).containsExactly(new NodeCommand.RelocateNode(elsewhere));
+    }
+
+    @Test
+    void refusesAndReportsAReleaseBelowLevelSix() {
+        meta.reached(log.state(), 0);
+        ByteBuf ofLevel0 =
+                JsonBody.encode(
+                        Map.of(
+                                "node",
+                                MetaFixtures.node(2),
+                                "dirs",
+                                List.of(),
+                                "replicas",
+                                List.of()),
+                        ByteBufAllocator.DEFAULT);
+        RequestHandler handler = service.handlers(null).get(Opcode.HEARTBEAT);
+
+        assertThatThrownBy(() -> handler.handle(Caller.anyone(""), ofLevel0))
+                .hasMessageContaining("'node-2' runs a release of level 0");
+
+        assertThat(ofLevel0.refCnt()).isZero();
+        assertThat(service.upgrade().reasons()).hasSize(1);
+    }
+
+    @Test
+    void confirmsNoMapUntilTheMigrationHasEnded() {
+        meta.reached(MetaFixtures.secured(5, false), 0);
+        assertThat(beat(1).join().confirmsMap()).isFalse();
+
+        meta.reached(log.state(), 0);
+        assertThat(beat(1).join().confirmsMap()).isTrue();
     }
 
     private CompletableFuture<HeartbeatReply> beat(int node) {

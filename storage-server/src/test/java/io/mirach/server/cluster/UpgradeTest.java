@@ -16,10 +16,10 @@ import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.map.ClusterMap;
-import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.DoubtCommand;
@@ -101,15 +101,7 @@ class UpgradeTest {
     private void beatAs(int newest, int noted, int... nodes) {
         for (int node : nodes) {
             upgrade.admitNode(MetaFixtures.node(node).name(), newest);
-            observations.heard(
-                    new NodeHeartbeat(
-                            MetaFixtures.node(node),
-                            List.of(),
-                            List.of(),
-                            List.of(),
-                            Optional.of(new NodeHeartbeat.Levels(newest, noted)),
-                            Optional.empty(),
-                            Optional.empty()));
+            observations.heard(TestRecords.heartbeat(MetaFixtures.node(node), newest, noted));
             upgrade.tend();
         }
     }

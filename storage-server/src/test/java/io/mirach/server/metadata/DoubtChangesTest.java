@@ -54,7 +54,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -268,14 +267,7 @@ class DoubtChangesTest {
         var witness = new NodeHeartbeat.Outvoted(MetaFixtures.dir(1), raftGroup, "outvoted");
         seen.heard(
                 heartbeat(List.of())
-                        .with(
-                                new NodeHeartbeat.Run(
-                                        1,
-                                        List.of(witness),
-                                        false,
-                                        List.of(),
-                                        OptionalInt.empty(),
-                                        Optional.empty())));
+                        .with(TestRecords.run(1, List.of(witness), List.of(), Integer.MAX_VALUE)));
 
         new RecoveryAdmin(leader(), seen, Clock.systemUTC(), UUID::randomUUID).discard(1);
         for (int minute = 0; minute < 6; minute++) {

@@ -3,7 +3,6 @@ package io.mirach.server.placement;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.VolumeId;
 import io.mirach.server.TestRecords;
-import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
@@ -12,8 +11,6 @@ import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalInt;
 
 /** Spends the snapshot budget of node-1, which has memory for a single replica. */
 public final class ManySnapshots {
@@ -30,14 +27,7 @@ public final class ManySnapshots {
                                 List.of(),
                                 List.of(),
                                 List.of())
-                        .with(
-                                new NodeHeartbeat.Run(
-                                        1,
-                                        List.of(),
-                                        false,
-                                        List.of(),
-                                        OptionalInt.of(1),
-                                        Optional.empty())));
+                        .with(TestRecords.run(1, List.of(), List.of(), 1)));
     }
 
     /** Adds volumes with 20 snapshots each. */

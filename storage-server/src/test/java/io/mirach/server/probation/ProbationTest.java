@@ -53,7 +53,7 @@ class ProbationTest {
     }
 
     private void hearLeader() {
-        probation.heardLeader("node-2", Optional.of(List.of()));
+        probation.heardLeader("node-2", List.of());
     }
 
     private void hearVerdict(String prober) {

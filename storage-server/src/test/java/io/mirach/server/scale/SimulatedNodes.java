@@ -11,7 +11,6 @@ import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.Pulse;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.GroupTable;
 import io.mirach.model.PlacementGroup;
@@ -197,11 +196,7 @@ final class SimulatedNodes implements AutoCloseable {
                     Duration.ofMillis(HeartbeatTimes.INTERVAL_MS * i / nodes.size()),
                     Duration.ofMillis(HeartbeatTimes.INTERVAL_MS),
                     () -> {
-                        NodeHeartbeat beat =
-                                reported.shorten(
-                                        heartbeat(node, groups),
-                                        new NodeHeartbeat.Levels(
-                                                ClusterLevel.NEWEST, ClusterLevel.NEWEST));
+                        NodeHeartbeat beat = reported.shorten(heartbeat(node, groups));
                         if (reported.spare(beat, topology.nodes().size())) {
                             return;
                         }

@@ -212,7 +212,7 @@ public final class StatusAdmin {
         for (String node : now.image().nodes().keySet()) {
             observations
                     .of(node)
-                    .flatMap(NodeHeartbeat::run)
+                    .map(NodeHeartbeat::run)
                     .ifPresent(run -> runs.put(node, run.id()));
         }
         return new EventChanges.Sample(

@@ -202,8 +202,8 @@ public final class MetaLeader {
 
     /** Gives a node an order, and waits until it is done. */
     public void orderNode(StorageNode node, Opcode opcode, Object order) {
-        stopIfDryRun();
         requireLevel(ClusterLevel.OLDEST_SERVING, "this change");
+        stopIfDryRun();
         join(
                 connections
                         .request(
@@ -337,7 +337,8 @@ public final class MetaLeader {
             return CompletableFuture.failedFuture(refusal);
         }
         if (dryRun.isPresent()) {
-            requireLevel(command.level(), "this change");
+            awaitReady();
+            meta.requireTaken(command);
             MetaCommand entry = meta.audited(caller, action, command, clock.millis());
             return CompletableFuture.completedFuture(dryRun.get().apply(state(), entry));
         }

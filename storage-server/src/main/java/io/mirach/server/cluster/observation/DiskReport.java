@@ -15,7 +15,7 @@ import java.util.UUID;
  * @param device what is mounted there, or was
  * @param fileSystem equal for those dirs of a node that share their space
  * @param reason why it does not serve
- * @param luks empty if it is not encrypted or cannot be seen, and from releases below level 6
+ * @param luks empty if it is not encrypted or cannot be seen
  */
 public record DiskReport(
         Optional<UUID> dataDir,

@@ -85,7 +85,7 @@ public final class HeardDisks {
 
     synchronized void heard(NodeHeartbeat heartbeat) {
         String node = heartbeat.node().name();
-        maxReplicas.put(node, heartbeat.maxReplicas().orElse(Integer.MAX_VALUE));
+        maxReplicas.put(node, heartbeat.run().maxReplicas());
         stalled.put(
                 node,
                 heartbeat.backfills().stream()

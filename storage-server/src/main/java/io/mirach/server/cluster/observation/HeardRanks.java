@@ -34,7 +34,7 @@ public final class HeardRanks {
     // Until then a gateway may have tried a node that had not started yet.
     private static final long STARTED_MS = 10_000;
     private static final long COMPLAINT_LASTS_MS = 12_000;
-    private static final long STARTING_MS = 5_000;
+
     // Until then a new leader may not have heard what its predecessor has granted.
     private static final long GATHERS_MS = 3_000;
     // A new gateway that misses the meta leader cannot register. But names must not pile up.
@@ -69,25 +69,11 @@ public final class HeardRanks {
     synchronized void heard(NodeHeartbeat heartbeat) {
         long now = nanoTime.getAsLong();
         String node = heartbeat.node().name();
-        Optional<ProbationReport> report = heartbeat.probation();
-        long ageMs =
-                report.map(ProbationReport::ageMs).orElse(awaitsMap(heartbeat) ? 0 : STARTED_MS);
-        beats.put(node, new Beat(now, now - TimeUnit.MILLISECONDS.toNanos(ageMs)));
-        ofProbers.heard(node, report.map(ProbationReport::verdicts).orElse(List.of()), now);
-        ofNodes.heard(
-                node, report.map(ProbationReport::own).orElseGet(() -> ofOlder(heartbeat)), now);
+        ProbationReport report = heartbeat.run().probation();
+        beats.put(node, new Beat(now, now - TimeUnit.MILLISECONDS.toNanos(report.ageMs())));
+        ofProbers.heard(node, report.verdicts(), now);
+        ofNodes.heard(node, report.own(), now);
         disks.heard(heartbeat.dirs().stream().map(dir -> speed(heartbeat, dir)).toList(), now);
-    }
-
-    private static boolean awaitsMap(NodeHeartbeat heartbeat) {
-        return heartbeat.run().filter(NodeHeartbeat.Run::awaitsMap).isPresent();
-    }
-
-    private static List<Finding> ofOlder(NodeHeartbeat heartbeat) {
-        return heartbeat.node().dataDirs().stream()
-                .filter(any -> awaitsMap(heartbeat))
-                .map(dir -> Finding.of(dir.id(), Cause.STARTING, "serves nothing yet", STARTING_MS))
-                .toList();
     }
 
     private static SlowDisks.Speed speed(NodeHeartbeat heartbeat, NodeHeartbeat.DirUsage dir) {
@@ -99,8 +85,7 @@ public final class HeardRanks {
                         .findFirst()
                         .orElse(Pool.DEFAULT_CLASS),
                 dir.syncMs(),
-                heartbeat.probation().stream()
-                        .flatMap(report -> report.reads().stream())
+                heartbeat.run().probation().reads().stream()
                         .filter(reads -> reads.dataDir().equals(dir.dataDir()))
                         .findFirst());
     }

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /**
  * The meta leader's answer to a heartbeat.
@@ -16,19 +15,18 @@ import java.util.OptionalInt;
  * @param mapVersion {@link #NO_MAP} while the cluster awaits its migration
  * @param lastSeenMs by node name: milliseconds since its last heartbeat; empty if it is not told
  *     this time
- * @param requiredLevel what nodes must note in their data dirs; empty for 0
+ * @param requiredLevel what nodes must note in their data dirs
  * @param stamp of the reports that the leader has, and that the next heartbeat may leave out
- * @param findings what the leader holds against the node's data dirs; empty from releases below
- *     level 6
+ * @param findings what the leader holds against the node's data dirs
  */
 public record HeartbeatReply(
         String leader,
         String leaderHttpAddress,
         long mapVersion,
         Map<String, Long> lastSeenMs,
-        OptionalInt requiredLevel,
+        int requiredLevel,
         Optional<Long> stamp,
-        Optional<List<Finding>> findings) {
+        List<Finding> findings) {
     /** Release 0.6.0 also takes it for no confirmation. */
     public static final long NO_MAP = -1;
 
@@ -39,13 +37,12 @@ public record HeartbeatReply(
     }
 
     /**
-     * Whether the node may serve by that version. A leader of an older release names its map at any
+     * Whether the node may serve by that version. A leader of release 0.6.0 names its map at any
      * level.
      */
     public boolean confirmsMap() {
         // Version 0 is that of a cluster that is being formed.
-        return mapVersion == 0
-                || (mapVersion > 0 && requiredLevel.orElse(0) >= ClusterLevel.OLDEST_SERVING);
+        return mapVersion == 0 || (mapVersion > 0 && requiredLevel >= ClusterLevel.OLDEST_SERVING);
     }
 
     /** With the nodes of an earlier reply, if this one tells of none. */

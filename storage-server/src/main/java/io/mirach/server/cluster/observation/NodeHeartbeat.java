@@ -13,32 +13,31 @@ import io.mirach.server.store.space.Room;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/**
- * What a node tells the meta leader every second. Answered with {@link HeartbeatReply}.
- *
- * @param levels empty from releases of level 0
- * @param reports empty from releases below level 2
- * @param run empty from releases below level 4
- */
+/** What a node tells the meta leader every second. Answered with {@link HeartbeatReply}. */
 public record NodeHeartbeat(
         StorageNode node,
         List<DirUsage> dirs,
         List<ReplicaReport> replicas,
         List<Backfill> backfills,
-        Optional<Levels> levels,
-        Optional<Reports> reports,
-        Optional<Run> run) {
+        Levels levels,
+        Reports reports,
+        Run run) {
     public NodeHeartbeat {
         Objects.requireNonNull(node, "node");
         dirs = List.copyOf(dirs);
         replicas = List.copyOf(replicas);
         backfills = List.copyOf(backfills);
-        levels = Objects.requireNonNullElse(levels, Optional.empty());
     }
+
+    /**
+     * What the heartbeats of all releases have.
+     *
+     * @param levels empty from level 0
+     */
+    public record Sender(StorageNode node, Optional<Levels> levels) {}
 
     /**
      * The process that sends this, and what it has found.
@@ -47,18 +46,17 @@ public record NodeHeartbeat(
      * @param awaitsMap whether it serves nothing yet, since its map is from before its start
      * @param disks all its data dirs, whether they serve or not
      * @param maxReplicas of placement groups, that its memory holds
-     * @param probation empty from releases below level 6
      */
     public record Run(
             long id,
             List<Outvoted> outvoted,
             boolean awaitsMap,
             List<DiskReport> disks,
-            OptionalInt maxReplicas,
-            Optional<ProbationReport> probation) {
+            int maxReplicas,
+            ProbationReport probation) {
         public Run {
             outvoted = List.copyOf(outvoted);
-            disks = List.copyOf(Objects.requireNonNullElse(disks, List.of()));
+            disks = List.copyOf(disks);
         }
     }
 
@@ -66,48 +64,26 @@ public record NodeHeartbeat(
     public record Outvoted(UUID dataDir, UUID raftGroupId, String reason) {}
 
     public NodeHeartbeat with(Run own) {
-        return new NodeHeartbeat(
-                node, dirs, replicas, backfills, levels, reports, Optional.of(own));
+        return new NodeHeartbeat(node, dirs, replicas, backfills, levels, reports, own);
     }
 
-    /** Empty from releases below level 6. */
-    Optional<ProbationReport> probation() {
-        return run.flatMap(Run::probation);
-    }
-
-    /** Empty from releases below level 4. */
     public List<DiskReport> disks() {
-        return run.map(Run::disks).orElse(List.of());
+        return run.disks();
     }
 
     public NodeHeartbeat withDisks(List<DiskReport> disks) {
-        Run own =
-                run.orElseGet(
-                        () ->
-                                new Run(
-                                        0,
-                                        List.of(),
-                                        false,
-                                        List.of(),
-                                        OptionalInt.empty(),
-                                        Optional.empty()));
         return with(
                 new Run(
-                        own.id(),
-                        own.outvoted(),
-                        own.awaitsMap(),
+                        run.id(),
+                        run.outvoted(),
+                        run.awaitsMap(),
                         disks,
-                        own.maxReplicas(),
-                        own.probation()));
-    }
-
-    /** How many replicas of placement groups the node can hold; empty if it does not tell. */
-    public OptionalInt maxReplicas() {
-        return run.map(Run::maxReplicas).orElse(OptionalInt.empty());
+                        run.maxReplicas(),
+                        run.probation()));
     }
 
     public List<Outvoted> outvoted() {
-        return run.map(Run::outvoted).orElse(List.of());
+        return run.outvoted();
     }
 
     /**
@@ -124,7 +100,7 @@ public record NodeHeartbeat(
         if (!isShort()) {
             return Optional.of(this);
         }
-        return before.filter(last -> last.stamp().equals(stamp()))
+        return before.filter(last -> last.stamp() == stamp())
                 .map(
                         last ->
                                 new NodeHeartbeat(
@@ -138,11 +114,11 @@ public record NodeHeartbeat(
     }
 
     boolean isShort() {
-        return reports.filter(Reports::leftOut).isPresent();
+        return reports.leftOut();
     }
 
-    public Optional<Long> stamp() {
-        return reports.map(Reports::stamp);
+    public long stamp() {
+        return reports.stamp();
     }
 
     /**
@@ -156,14 +132,13 @@ public record NodeHeartbeat(
      *
      * @param capacityBytes of its file system
      * @param usedBytes taken by Mirach's own files
-     * @param logBytes of these, the logs of Raft; empty from nodes that do not tell
+     * @param logBytes of these, the logs of Raft
      * @param availableBytes free on its file system
      * @param room whether that is enough; low only while writes are refused
      * @param syncMs how long an fsync of a Raft log takes of late, or for how long an entry has
      *     been applied, if that is longer; 0 if there was none, or it is less
-     * @param reservedBytes of its file system, neither used nor available; empty from releases
-     *     below level 4
-     * @param trouble empty if there is none, and from releases below level 6
+     * @param reservedBytes of its file system, neither used nor available
+     * @param trouble empty if there is none
      */
     public record DirUsage(
             UUID dataDir,
@@ -190,10 +165,9 @@ public record NodeHeartbeat(
      * @param lostBecause of a lost replica
      * @param unmergedBytes what is still to be copied or dropped in the group until nothing is left
      *     of its deleted snapshots; told by its leader, else 0
-     * @param liveBytes what the group stores; told by its leader once that has counted, and by no
-     *     release below level 4
-     * @param lastEntry of a running replica's log; empty from releases below level 5
-     * @param salvage of a lost replica that a recovery can use; empty from those releases too
+     * @param liveBytes what the group stores; told by its leader once that has counted
+     * @param lastEntry of a running replica's log
+     * @param salvage of a lost replica that a recovery can use
      */
     public record ReplicaReport(
             UUID dataDir,
@@ -325,7 +299,7 @@ public record NodeHeartbeat(
      * @param round which round is under way; 0 while it waits for its turn
      * @param doneBlocks of this round
      * @param totalBlocks of this round
-     * @param mixed whether it is partly overwritten; empty from releases below level 4
+     * @param mixed whether it is partly overwritten
      * @param problem why its last attempt failed; during a round, why it cannot finish
      */
     public record Backfill(

@@ -1,7 +1,6 @@
 package io.mirach.server.cluster.observation;
 
 import io.mirach.raft.ReplicaStatus;
-import io.mirach.server.probation.ProbationReport;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,7 +22,7 @@ public final class ReportedReplicas {
     }
 
     /** A heartbeat as it is to be sent. */
-    public synchronized NodeHeartbeat shorten(NodeHeartbeat whole, NodeHeartbeat.Levels levels) {
+    public synchronized NodeHeartbeat shorten(NodeHeartbeat whole) {
         List<NodeHeartbeat.ReplicaReport> now =
                 whole.replicas().stream().map(ReportedReplicas::steady).toList();
         if (!now.equals(told)) {
@@ -36,8 +35,8 @@ public final class ReportedReplicas {
                 whole.dirs(),
                 known ? List.of() : now,
                 whole.backfills(),
-                Optional.of(levels),
-                Optional.of(new NodeHeartbeat.Reports(stamp, known)),
+                whole.levels(),
+                new NodeHeartbeat.Reports(stamp, known),
                 whole.run());
     }
 
@@ -46,7 +45,7 @@ public final class ReportedReplicas {
         return ++beatsSinceAnswer < HeartbeatTimes.quietBeats(nodes)
                 && heartbeat.isShort()
                 && heartbeat.backfills().isEmpty()
-                && heartbeat.probation().filter(ProbationReport::hasNews).isEmpty();
+                && !heartbeat.run().probation().hasNews();
     }
 
     /** Returns whether the heartbeat has counted. A short one does not at a new leader. */

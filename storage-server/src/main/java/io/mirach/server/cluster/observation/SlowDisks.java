@@ -33,7 +33,7 @@ final class SlowDisks {
      * What is heard of one disk.
      *
      * @param syncMs 0 if it was not written
-     * @param reads empty from older releases
+     * @param reads empty if its node tells none
      */
     record Speed(UUID dataDir, String deviceClass, long syncMs, Optional<Reads> reads) {
         long bytesPerSecond() {

@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Nodes of which two processes send heartbeats side by side. Thread-safe. */
@@ -13,7 +12,7 @@ public final class TwinNodes {
     private static final long OVERLAP_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long GONE_NANOS = TimeUnit.SECONDS.toNanos(12);
 
-    private record Sender(String httpAddress, Optional<Long> run) {}
+    private record Sender(String httpAddress, long run) {}
 
     private record Life(long firstNanos, long lastNanos) {}
 
@@ -29,8 +28,7 @@ public final class TwinNodes {
                 senders.computeIfAbsent(heartbeat.node().name(), name -> new LinkedHashMap<>());
         ofNode.values().removeIf(life -> nowNanos - life.lastNanos > GONE_NANOS);
         ofNode.merge(
-                new Sender(
-                        heartbeat.node().httpAddress(), heartbeat.run().map(NodeHeartbeat.Run::id)),
+                new Sender(heartbeat.node().httpAddress(), heartbeat.run().id()),
                 new Life(nowNanos, nowNanos),
                 (before, now) -> new Life(before.firstNanos, nowNanos));
     }

@@ -7,6 +7,7 @@ import io.mirach.admin.access.SecurityView;
 import io.mirach.admin.disk.DiskEncryptionView.Disk;
 import io.mirach.admin.disk.DiskEncryptionView.Protection;
 import io.mirach.model.ClusterLevel;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.DiskReport.Luks;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
@@ -74,16 +75,8 @@ class DiskEncryptionReportTest {
                         luks);
         heard.put(
                 MetaFixtures.node(node).name(),
-                new NodeHeartbeat(
-                                MetaFixtures.node(node),
-                                List.of(),
-                                List.of(),
-                                List.of(),
-                                Optional.of(
-                                        new NodeHeartbeat.Levels(
-                                                ClusterLevel.NEWEST, ClusterLevel.NEWEST)),
-                                Optional.empty(),
-                                Optional.empty())
+                TestRecords.heartbeat(
+                                MetaFixtures.node(node), ClusterLevel.NEWEST, ClusterLevel.NEWEST)
                         .withDisks(List.of(disk)));
     }
 

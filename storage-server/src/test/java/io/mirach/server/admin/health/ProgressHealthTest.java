@@ -65,8 +65,7 @@ class ProgressHealthTest {
     private Optional<Stalls> stalls = Optional.empty();
 
     private static NodeHeartbeat.Run run(long id, NodeHeartbeat.Outvoted... outvoted) {
-        return new NodeHeartbeat.Run(
-                id, List.of(outvoted), false, List.of(), OptionalInt.empty(), Optional.empty());
+        return TestRecords.run(id, List.of(outvoted), List.of(), Integer.MAX_VALUE);
     }
 
     private NodeHeartbeat heartbeat(int number) {

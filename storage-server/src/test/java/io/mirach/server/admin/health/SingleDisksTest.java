@@ -45,7 +45,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
@@ -169,14 +168,7 @@ class SingleDisksTest {
         }
         seen.heard(
                 TestRecords.heartbeat(node, usage, replicas, List.of())
-                        .with(
-                                new NodeHeartbeat.Run(
-                                        1,
-                                        List.of(),
-                                        false,
-                                        disks,
-                                        OptionalInt.of(maxReplicas),
-                                        Optional.empty())));
+                        .with(TestRecords.run(1, List.of(), disks, maxReplicas)));
     }
 
     /** Node 1 leads, and the target of a move has caught up. */

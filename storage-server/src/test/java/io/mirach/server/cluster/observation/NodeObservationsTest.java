@@ -19,7 +19,6 @@ import io.mirach.server.placement.LeaderView;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -82,33 +81,6 @@ class NodeObservationsTest {
         assertThat(seen.complete(image)).isFalse();
         pass(1);
         assertThat(seen.complete(image)).isTrue();
-    }
-
-    @Test
-    void olderNodeThatStillAwaitsTheMapIsOnProbation() {
-        NodeHeartbeat beat =
-                TestRecords.heartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of());
-        seen.heard(
-                beat.with(
-                        new NodeHeartbeat.Run(
-                                1,
-                                List.of(),
-                                true,
-                                List.of(),
-                                OptionalInt.empty(),
-                                Optional.empty())));
-        assertThat(sight(0, 0).ranks().byDataDir()).containsOnlyKeys(MetaFixtures.dir(2));
-
-        seen.heard(
-                beat.with(
-                        new NodeHeartbeat.Run(
-                                1,
-                                List.of(),
-                                false,
-                                List.of(),
-                                OptionalInt.empty(),
-                                Optional.empty())));
-        assertThat(sight(0, 0).ranks().byDataDir()).isEmpty();
     }
 
     @Test

@@ -7,7 +7,6 @@ import io.mirach.server.metadata.MetaFixtures;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -22,19 +21,17 @@ class ReportedReplicasTest {
                         List.of(
                                 NodeHeartbeat.ReplicaReport.lost(
                                         MetaFixtures.dir(1), MetaFixtures.META_GROUP, why)),
-                        List.of()),
-                new NodeHeartbeat.Levels(2, 2));
+                        List.of()));
     }
 
     private static HeartbeatReply reply(Optional<Long> stamp) {
-        return new HeartbeatReply(
-                "node-2", "", 1, Map.of(), OptionalInt.empty(), stamp, Optional.empty());
+        return new HeartbeatReply("node-2", "", 1, Map.of(), 6, stamp, List.of());
     }
 
     @Test
     void replicasAreLeftOutWhileTheyAreAsTheLeaderKnowsThem() {
         NodeHeartbeat first = beat("a");
-        reported.answered(first, reply(first.stamp()));
+        reported.answered(first, reply(Optional.of(first.stamp())));
         NodeHeartbeat second = beat("a");
 
         assertThat(second.replicas()).isEmpty();
@@ -47,7 +44,7 @@ class ReportedReplicasTest {
     @Test
     void aLeaderThatConfirmsNoStampIsToldAll() {
         NodeHeartbeat first = beat("a");
-        reported.answered(first, reply(first.stamp()));
+        reported.answered(first, reply(Optional.of(first.stamp())));
 
         assertThat(beat("a").completedBy(Optional.empty())).isEmpty();
         assertThat(reported.answered(beat("a"), reply(Optional.empty()))).isFalse();
@@ -59,14 +56,14 @@ class ReportedReplicasTest {
     void inALargeClusterMostHeartbeatsWithoutNewsAreSpared() {
         NodeHeartbeat first = beat("a");
         assertThat(reported.spare(first, 300)).isFalse();
-        reported.answered(first, reply(first.stamp()));
+        reported.answered(first, reply(Optional.of(first.stamp())));
         assertThat(reported.spare(beat("a"), 50)).isFalse();
-        reported.answered(first, reply(first.stamp()));
+        reported.answered(first, reply(Optional.of(first.stamp())));
 
         assertThat(Stream.generate(() -> reported.spare(beat("a"), 300)).limit(6))
                 .as("from the fifth on, until one is answered")
                 .containsExactly(true, true, true, true, false, false);
-        reported.answered(first, reply(first.stamp()));
+        reported.answered(first, reply(Optional.of(first.stamp())));
         assertThat(reported.spare(beat("a"), 300)).isTrue();
         assertThat(reported.spare(beat("b"), 300)).isFalse();
     }
