@@ -220,6 +220,8 @@ final class DevCluster {
                     StatusView status = admin.status();
                     return status.pgs().total() > 0
                             && status.pgs().unserved() == 0
+                            && status.reasons().stream()
+                                    .noneMatch(reason -> reason.code().equals("MIGRATION_PENDING"))
                             && status.nodes().stream()
                                     .allMatch(n -> n.state() == NodeSummary.State.UP);
                 },

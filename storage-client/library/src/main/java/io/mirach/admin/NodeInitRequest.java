@@ -13,7 +13,7 @@ import java.util.UUID;
  *
  * @param dataDirIds one per data dir of the node, in the order of {@link NodeView#dataDirs}
  * @param metaMembers who forms the meta group; empty strings are not allowed
- * @param level what the cluster requires. Left out for 0: releases of that level refuse the field
+ * @param level what the cluster requires. Release 0.6.0 and later always send it
  */
 public record NodeInitRequest(
         UUID clusterId,
@@ -34,7 +34,7 @@ public record NodeInitRequest(
             List<UUID> dataDirIds,
             List<MetaMember> metaMembers,
             int level) {
-        this(clusterId, metaGroupId, dataDirIds, metaMembers, levelField(level));
+        this(clusterId, metaGroupId, dataDirIds, metaMembers, OptionalInt.of(level));
     }
 
     /** A member of the meta group. */
@@ -45,10 +45,5 @@ public record NodeInitRequest(
             Objects.requireNonNull(raftAddress, "raftAddress");
             Objects.requireNonNull(nativeAddress, "nativeAddress");
         }
-    }
-
-    /** Level 0 is left out, since its releases do not know the field. */
-    public static OptionalInt levelField(int level) {
-        return level == 0 ? OptionalInt.empty() : OptionalInt.of(level);
     }
 }

@@ -13,6 +13,7 @@ import picocli.CommandLine.Spec;
 
 /** {@code mirach node migrate}. */
 @NullMarked
+@SuppressWarnings("NullAway.Init") // picocli sets the fields
 @Command(
         name = "migrate",
         description = {

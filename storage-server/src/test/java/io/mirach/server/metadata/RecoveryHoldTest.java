@@ -115,6 +115,7 @@ class RecoveryHoldTest {
             dispatch.heard(new WorkRequest("worker", List.of()));
             return dispatch.jobs("worker").join().stream()
                     .filter(given -> !(given.job() instanceof BackupJob.ExchangeMarks))
+                    .filter(given -> !(given.job() instanceof BackupJob.SurveyKeys))
                     .toList();
         }
 

@@ -110,7 +110,7 @@ public final class NodeAdmin {
                         node.dataDirs().stream().map(DataDir::id).toList(),
                         NodeAddresses.metaMembers(image),
                         // As of now that the map has the node: a later raise waits for it.
-                        NodeInitRequest.levelField(leader.level().required())));
+                        leader.level().required()));
         ClusterImage joined =
                 leader.settled(
                         current ->

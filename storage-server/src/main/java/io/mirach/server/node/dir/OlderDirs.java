@@ -31,7 +31,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds and marks data dirs from before {@link ClusterLevel#OLDEST_SERVING}. Unlike {@link Disks},
@@ -40,7 +39,6 @@ import org.jspecify.annotations.NullMarked;
  * <p>One marked dir is enough for a node to start: it keeps older releases out, and the node marks
  * each other dir before it opens that one's store.
  */
-@NullMarked
 public final class OlderDirs {
     // Not the node's own draft: a killed root would leave a file that the node cannot replace.
     private static final String DRAFT = NodeDir.IDENTITY_FILE + ".migrating";

@@ -26,7 +26,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -74,7 +73,7 @@ final class InitPlanner {
                                                         .map(DataDir::id)
                                                         .toList(),
                                                 metaMembers,
-                                                OptionalInt.of(level)),
+                                                level),
                                         false)));
         Pool pool =
                 Pool.first(
