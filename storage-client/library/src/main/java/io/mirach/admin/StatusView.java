@@ -14,8 +14,6 @@ import java.util.stream.Stream;
  * The cluster's health in one screen.
  *
  * @param reasons why the health is not OK, the worst first; empty if it is
- * @param upgrade empty if the meta leader runs a release of level 0
- * @param security empty if it runs one below level 3
  * @param hosts the orders to offer volumes over NVMe/TCP, by volume
  */
 public record StatusView(
@@ -110,7 +108,6 @@ public record StatusView(
      *
      * @param usedBytes taken by Mirach's own files
      * @param availableBytes free on the file systems
-     * @param usable empty from releases below level 5
      */
     public record Capacity(
             long totalBytes, long usedBytes, long availableBytes, Optional<UsableSpace> usable) {}
