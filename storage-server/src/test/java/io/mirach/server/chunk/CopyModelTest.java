@@ -53,10 +53,10 @@ class CopyModelTest {
                 }
                 remember(away);
                 change(5 + random.nextInt(20));
-                if (copy % 3 == 1) {
-                    // As after a migration. The first round may meet no journal, or a late one.
+                if (copy >= COPIES - 2) {
+                    // As after a migration. The first round meets no journal, or a late one.
                     run.replicas().forEach(Replica::loseJournal);
-                    change(random.nextInt(2) * 5);
+                    change(copy % 2 * 5);
                 }
                 do {
                     round();
