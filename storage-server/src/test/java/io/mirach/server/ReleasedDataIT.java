@@ -50,6 +50,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -75,19 +76,12 @@ class ReleasedDataIT {
     })
     void dataDirsExportFilesAndBackupsGiveWhatWasWritten(String release, int level)
             throws Exception {
-        String sample = "src/test/resources/released/" + release + ".tar.gz";
-        assertThat(new ProcessBuilder("tar", "-xzf", sample, "-C", path("")).start().waitFor())
-                .isZero();
+        unpack(release);
         Instant end = endOfSample();
         try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
             cluster.renumber();
             AdminClient admin = start(cluster, level);
-            List<String> images = List.of(folder.resolve("images").toFile().list());
-            assertThat(images).contains("db", "db@first", "db@second", "clone");
-            for (String volume : images) {
-                mirach("volume", "export", volume, path("read.raw"), "--unencrypted");
-                assertRead(volume);
-            }
+            List<String> images = assertImages();
             if (level >= 5) {
                 assertWhatLevelFiveAdded(admin, end);
             }
@@ -125,6 +119,47 @@ class ReleasedDataIT {
                     path("read.raw"));
             assertRead("db@second");
         }
+    }
+
+    /** The second node has missed entries of all groups, and has an unfinished import. */
+    @Test
+    void aLaggingNodeCatchesUpWhileTheThirdIsDead() throws Exception {
+        unpack("92cb0223-lagging");
+        try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
+            cluster.renumber();
+            endpoints = String.join(",", cluster.httpAddresses());
+            for (int node = 0; node < 2; node++) {
+                skipTheWaitForTheThird(cluster, node);
+                flushAtStop(cluster, node);
+                migrateAndStart(cluster, node);
+            }
+            raiseWithoutTheThird(cluster, cluster::admin, 1);
+            assertThat(assertImages()).contains("bulk", "db@third", "late");
+
+            flushAtStop(cluster, 2);
+            migrateAndStart(cluster, 2);
+            awaitHealthy(cluster, cluster.admin());
+            mirach("pg", "verify", "all");
+            assertEqualMetaRecords(cluster);
+            assertThat(cluster.failures).isEmpty();
+        }
+    }
+
+    private void unpack(String sample) throws Exception {
+        String file = "src/test/resources/released/" + sample + ".tar.gz";
+        assertThat(new ProcessBuilder("tar", "-xzf", file, "-C", path("")).start().waitFor())
+                .isZero();
+    }
+
+    /** Reads all volumes and snapshots, and returns their names. */
+    private List<String> assertImages() throws IOException {
+        List<String> images = List.of(folder.resolve("images").toFile().list());
+        assertThat(images).contains("db", "db@first", "db@second", "clone");
+        for (String volume : images) {
+            mirach("volume", "export", volume, path("read.raw"), "--unencrypted");
+            assertRead(volume);
+        }
+        return images;
     }
 
     private AdminClient start(InProcessCluster cluster, int level) throws IOException {
@@ -173,7 +208,7 @@ class ReleasedDataIT {
         boolean lateNode = level == 3 || level == 5;
         for (int node = 0; node < 2; node++) {
             if (lateNode) {
-                WarmStart.of(NodeDir.idAt(cluster.config(node).dataDirs().get(0)).orElseThrow());
+                skipTheWaitForTheThird(cluster, node);
             }
             migrateAndStart(cluster, node);
         }
@@ -219,6 +254,11 @@ class ReleasedDataIT {
         if (level == 5) {
             killAndStartTheFirstTwo(cluster);
         }
+    }
+
+    private static void skipTheWaitForTheThird(InProcessCluster cluster, int node)
+            throws IOException {
+        WarmStart.of(NodeDir.idAt(cluster.config(node).dataDirs().get(0)).orElseThrow());
     }
 
     private static void migrateAndStart(InProcessCluster cluster, int node) throws IOException {
