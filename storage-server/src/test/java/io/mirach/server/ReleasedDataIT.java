@@ -221,7 +221,7 @@ class ReleasedDataIT {
         flushAtStop(cluster, 2);
         migrateAndStart(cluster, 2);
         if (level == 1) {
-            eventually(() -> admin.get().status().upgrade().orElseThrow());
+            eventually(() -> assertThat(admin.get().status().upgrade()).isPresent());
         } else if (level == 2) {
             eventually(
                     () ->

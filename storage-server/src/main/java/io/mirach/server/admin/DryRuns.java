@@ -51,7 +51,6 @@ record DryRuns(List<ApiRoutes.Row> rows) {
     private void checkOnLeader(
             ThisNode node, ClusterAdmin admin, Context request, DryRunRequest body)
             throws InterruptedException {
-
         DryRun run = new DryRun();
         ClusterAdmin dry = admin.in(run);
         for (DryRunRequest.Call call : body.calls()) {

@@ -106,7 +106,6 @@ public final class Dispatch {
 
     /** New jobs for a worker that was heard. */
     public CompletableFuture<List<WorkView.Given>> jobs(String worker) {
-
         return CompletableFuture.allOf(endLapses(), applyPolicies(), expireDeleted())
                 .thenCombine(planned(worker), (applied, jobs) -> jobs);
     }

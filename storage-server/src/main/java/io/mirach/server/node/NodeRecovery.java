@@ -259,7 +259,6 @@ final class NodeRecovery implements ClusterRecovery {
                 order.metaGroupId(),
                 before.replicas());
         HostedDir dir = hosted.dir(order.survivor().dataDir());
-
         try {
             MetaSuccession.prepare(dir.path(), order);
             Scheduler.join(

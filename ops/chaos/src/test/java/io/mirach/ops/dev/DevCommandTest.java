@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -87,6 +88,30 @@ class DevCommandTest {
                     .contains("--base-port N");
             assertThat(data.resolve("node-1.pid")).doesNotExist();
         }
+    }
+
+    @Test
+    void olderDataIsMigratedBeforeTheNodesStart() throws IOException {
+        FakeLauncher.write(temp, FakeLauncher.FAILS);
+        String[] start = {
+            "dev",
+            "--data",
+            data.toString(),
+            "--detach",
+            "--base-port",
+            "" + LoopbackPorts.findFree(10)
+        };
+        run(start);
+        Path identity = Files.createDirectories(data.resolve("node-2")).resolve("mirach-dir.json");
+        Files.writeString(
+                identity,
+                """
+                {"format": 1, "clusterId": "%1$s", "dirId": "%1$s", "node": "node-2", "metaGroupId": "%1$s", "metaMembers": []}
+                """
+                        .formatted(new UUID(1, 1)));
+
+        assertThat(run(start).err()).contains("node-2 is migrated from level 0");
+        assertThat(identity).content().contains("\"level\":6");
     }
 
     @Test

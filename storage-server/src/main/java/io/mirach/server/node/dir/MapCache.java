@@ -37,7 +37,6 @@ public final class MapCache {
     private static final long WRITE_PAUSE_MS = 500;
 
     private final NodeIdentity identity;
-
     private final ScheduledExecutorService thread;
     private final AtomicReference<ClusterImage> unwritten = new AtomicReference<>();
     // Not in the tasks: they pile up before a disk that hangs.
@@ -45,7 +44,6 @@ public final class MapCache {
 
     private MapCache(NodeIdentity identity, ScheduledExecutorService thread) {
         this.identity = identity;
-
         this.thread = thread;
     }
 
