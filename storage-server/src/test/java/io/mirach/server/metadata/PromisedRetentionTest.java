@@ -5,6 +5,7 @@ import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.admin.backup.BackupPolicyRequest;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.RetentionGrace;
@@ -15,6 +16,7 @@ import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.trust.Caller;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.backup.ChainAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
@@ -35,6 +37,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.junit.jupiter.api.BeforeEach;
@@ -84,17 +87,12 @@ class PromisedRetentionTest {
     }
 
     private void policy(String name, List<BackupRule> rules, Optional<Long> graceMs) {
+        change(new BackupChange.SetPolicy(policy(name, rules), graceMs, time().toSchedule(), site.seed));
+    }
+
+    private static BackupPolicy policy(String name, List<BackupRule> rules) {
         Optional<String> none = Optional.empty();
-        var policy =
-                new BackupPolicy(
-                        name,
-                        none,
-                        Optional.of("backup=" + name),
-                        none,
-                        "paris",
-                        rules,
-                        Optional.empty());
-        change(new BackupChange.SetPolicy(policy, graceMs, time().toSchedule(), site.seed));
+        return new BackupPolicy(name, none, Optional.of("backup=" + name), none, "paris", rules, Optional.empty());
     }
 
     private void own(BackupRule rule, Optional<Long> graceMs) {
@@ -181,7 +179,8 @@ class PromisedRetentionTest {
         WrongClocks clocks = new WrongClocks(() -> Instant.ofEpochMilli(site.nowMs));
         ScheduledExecutorService mapThread = new ScheduledThreadPoolExecutor(1);
         try {
-            ChainAdmin admin = admin(clocks.hear(2 * DAY, 3 * DAY).clock(), mapThread);
+            DirectMetaLog log = new DirectMetaLog(site.state, site::become);
+            ChainAdmin admin = admin(log, clocks.hear(2 * DAY, 3 * DAY).clock(), mapThread);
             assertThatThrownBy(() -> admin.remove(locked)).hasMessageContaining("is locked");
             assertThatThrownBy(() -> admin.remove(locked.chain()))
                     .hasMessageContaining("is locked");
@@ -194,9 +193,27 @@ class PromisedRetentionTest {
         }
     }
 
-    private ChainAdmin admin(ClusterClock clock, ScheduledExecutorService mapThread) {
+    @Test
+    void aLeaderThatIsNotReadyNeitherPreviewsNorChangesAPolicy() {
+        ScheduledExecutorService mapThread = new ScheduledThreadPoolExecutor(1);
+        try {
+            WrongClocks clocks = new WrongClocks(() -> Instant.ofEpochMilli(site.nowMs));
+            DirectMetaLog log = new DirectMetaLog(site.state, site::become);
+            log.ready = CompletableFuture.failedFuture(MirachException.notLeader(Optional.empty()));
+            ChainAdmin admin = admin(log, clocks.hear(0, 0, 0).clock(), mapThread);
+            var shorter = new BackupPolicyRequest(policy("gold", List.of(BRIEF)), DEFAULT);
+
+            assertThatThrownBy(() -> admin.preview(shorter)).isInstanceOf(MirachException.class);
+            assertThatThrownBy(() -> admin.setPolicy(shorter)).isInstanceOf(MirachException.class);
+            assertThat(log.logged).isEmpty();
+        } finally {
+            mapThread.shutdownNow();
+        }
+    }
+
+    private ChainAdmin admin(
+            DirectMetaLog log, ClusterClock clock, ScheduledExecutorService mapThread) {
         ClusterMap map = new ClusterMap(site.image(), mapThread);
-        DirectMetaLog log = new DirectMetaLog(site.state, site::become);
         MetaGroup meta = new MetaGroup(() -> Optional.of(log), null);
         meta.reached(site.state, 0);
         NodeObservations observations = new NodeObservations(() -> 0, () -> 3);

@@ -159,7 +159,9 @@ public final class BackupDesk {
         return dispatch.workers();
     }
 
+    /** Waits, since a node that has just started knows only its own clock. */
     AgreedTime time() {
+        leader.awaitReady();
         return dispatch.plan().time();
     }
 
@@ -244,7 +246,7 @@ public final class BackupDesk {
 
     /** Has a worker answer, since only workers reach stores and keys. */
     <T> T ask(BackupJob question, Optional<String> worker, Class<T> answer) {
-
+        leader.awaitReady();
         CompletableFuture<String> asked = workers().ask(question, worker);
         try {
             for (long waitedMs = 0; !awaits(asked); waitedMs += POLL_MS) {
