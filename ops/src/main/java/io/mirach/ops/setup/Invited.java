@@ -44,7 +44,6 @@ record Invited(JoinCheckView view) {
      * @param blank whether it has a blank disk too
      */
     void requireFit(Keyring keyring, List<DiskOwner> kept, List<DiskOwner> added, boolean blank) {
-
         for (DiskOwner disk : kept) {
             if (!view.clusterId().orElseThrow().equals(disk.clusterId())) {
                 throw new MirachException(

@@ -14,9 +14,6 @@ import java.util.Optional;
 public record DryRunRequest(List<Call> calls) {
     public static final int MAX_CALLS = 1000;
 
-    /** How the message begins by which a cluster of a lower level refuses the dry run itself. */
-    public static final String SUBJECT = "a dry run";
-
     /**
      * A request as it would be sent.
      *

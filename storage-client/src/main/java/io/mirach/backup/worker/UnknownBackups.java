@@ -21,7 +21,6 @@ import java.util.function.Consumer;
  * @param log returns once the step is logged
  */
 record UnknownBackups(ObjectStore store, Consumer<JobStep> log) {
-
     void requireNone(BackupJob.Source source) {
         requireNone(source.backup().id().chain(), source.base().map(HeldBackup::number).orElse(0L));
     }

@@ -40,7 +40,6 @@ record GatewayChoice(String gateway, NvmeAddress address) {
     static List<GatewayChoice> inNetworksOf(HostOrderView order, List<GatewayChoice> chosen) {
         List<GatewayChoice> all = new ArrayList<>(chosen);
         for (GatewayChoice first : chosen) {
-
             if (first.address.plain()) {
                 Set<String> unused = new HashSet<>(order.addresses());
                 first.ownAddress().ifPresent(unused::remove);

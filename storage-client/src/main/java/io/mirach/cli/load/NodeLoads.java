@@ -16,7 +16,6 @@ import java.util.TreeMap;
 
 /** What nodes or gateways did between one look and the next. Confined to one thread; blocks. */
 final class NodeLoads {
-
     /**
      * One that could not be counted in.
      *
@@ -45,7 +44,6 @@ final class NodeLoads {
     private final Map<String, Earlier> earlier = new HashMap<>();
 
     private NodeLoads(Credentials credentials, Census census, CliClock clock) {
-
         this.metrics = new MetricsClient(credentials);
         this.census = census;
 

@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 
 /** The views of wrapping keys, from the log and the surveys of the stores. Never blocks. */
 public final class KeyReports {
-
     private final Backups backups;
     private final KeySurveys surveys;
 
@@ -107,7 +106,6 @@ public final class KeyReports {
     }
 
     private Optional<Problem> problem(WrappingKey key, BackupStore store) {
-
         return finding(key, store)
                 .map(KeySurvey.Finding::problem)
                 .orElseGet(() -> Optional.of(surveys.problem(store)))

@@ -92,8 +92,7 @@ public final class MetaGroup {
         }
     }
 
-    // Clients of 0.6.0 recognize "a dry run" at the start of the message.
-    public static MirachException levelTooLow(int level, String what) {
+    private static MirachException levelTooLow(int level, String what) {
         return new MirachException(
                         ErrorCode.UNSUPPORTED_VERSION, what + " needs a cluster at level " + level)
                 .withRemedy("once all nodes and gateways run this release: mirach cluster upgrade");

@@ -41,7 +41,6 @@ public sealed interface ReplayOnly extends MetaCommand {
      * @param kept see {@link AuditLog#KEPT}
      */
     record Ordered(AuditEvent event, int kept, MetaCommand change) implements ReplayOnly {
-
         @Override
         public int level() {
             return change.level();

@@ -87,12 +87,15 @@ class PromisedRetentionTest {
     }
 
     private void policy(String name, List<BackupRule> rules, Optional<Long> graceMs) {
-        change(new BackupChange.SetPolicy(policy(name, rules), graceMs, time().toSchedule(), site.seed));
+        change(
+                new BackupChange.SetPolicy(
+                        policy(name, rules), graceMs, time().toSchedule(), site.seed));
     }
 
     private static BackupPolicy policy(String name, List<BackupRule> rules) {
         Optional<String> none = Optional.empty();
-        return new BackupPolicy(name, none, Optional.of("backup=" + name), none, "paris", rules, Optional.empty());
+        return new BackupPolicy(
+                name, none, Optional.of("backup=" + name), none, "paris", rules, Optional.empty());
     }
 
     private void own(BackupRule rule, Optional<Long> graceMs) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.MetaGroup;
 import org.junit.jupiter.api.Test;
 
 /** Released programs parse these messages, so their wording is part of the protocol. */
@@ -15,10 +14,5 @@ class ReleasedRefusalsTest {
 
         assertThat(GenerationNotice.in(new MirachException(ErrorCode.UNAUTHENTICATED, told)))
                 .contains(3L);
-    }
-
-    @Test
-    void aRefusalForTheLevelBeginsWithItsSubject() {
-        assertThat(MetaGroup.levelTooLow(1, "If-Match")).hasMessageStartingWith("If-Match");
     }
 }

@@ -62,7 +62,6 @@ public record ChainView(
         Optional<Long> keepDeletedMs,
         Optional<Long> expiresFromMs) {
     public ChainView {
-
         policies = List.copyOf(policies);
         damaged = List.copyOf(damaged);
     }

@@ -137,7 +137,6 @@ public final class ChainAdmin {
     }
 
     private BackupChange changeOf(BackupPolicyRequest request) {
-
         return toLog(
                 new BackupChange.SetPolicy(
                         request.policy(),
@@ -155,7 +154,6 @@ public final class ChainAdmin {
     }
 
     private SchedulePreview preview(BackupChange change) {
-
         MetaState state = desk.leader().state();
         MetaTransition made = MetaTransition.apply(state, new BackupCommand(change));
         made.reply().orThrowUnlogged();
@@ -178,7 +176,6 @@ public final class ChainAdmin {
     }
 
     public void removePolicy(String name) {
-
         desk.change(
                 toLog(
                         new BackupChange.RemovePolicy(

@@ -77,7 +77,6 @@ public final class KeyAdmin {
 
     /** A worker is asked for more as the stream goes on. */
     public Stream<StoredKeyView> storedKeys(String name, Optional<UUID> after) {
-
         BackupStore store = desk.backups().store(name);
         Function<Optional<UUID>, StoredKeyView[]> page =
                 last ->

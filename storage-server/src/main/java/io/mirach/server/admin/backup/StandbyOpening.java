@@ -47,7 +47,6 @@ final class StandbyOpening {
     }
 
     void order(BackupChange ending) {
-
         track(desk, standby);
         markIfOnOneDisk();
         desk.change(ending);
