@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Pages of the manual that help texts, messages and example files name. */
 class ManualTest {
-    private static final Path CHECKOUT = Path.of("../..").toAbsolutePath().normalize();
+    static final Path CHECKOUT = Path.of("../..").toAbsolutePath().normalize();
     private static final List<String> SOURCES =
             List.of(
                     "raft/src/main",
