@@ -142,7 +142,7 @@ hypervisor_pages() {
 lost_gateway() {
     start_gateway old-host unix:///run/mirach/nbd.sock
     ssh old-host systemctl kill mirach-gateway
-    rm -r /hosts/old-host
+    rm -r /hosts/old-host/var/lib/mirach/*
     await_gateway old-host DOWN
 }
 

@@ -160,8 +160,7 @@ END
 # --- the cluster of the current host; curl starts faster than mirach ---
 
 ask() { # PATH [CURL-OPTION...]
-    curl -sS --fail-with-body -m 90 --unix-socket /var/lib/mirach/node/admin.sock "${@:2}" "http://localhost/v1/$1"
-    echo
+    curl -sS --fail-with-body -m 90 -w '\n' --unix-socket /var/lib/mirach/node/admin.sock "${@:2}" "http://localhost/v1/$1"
 }
 
 post() { # PATH BODY
@@ -190,7 +189,7 @@ put_volumes_aside() {
     local name
     for name in $(ask volumes | jq -r '.[].name | select(startswith("aside-") | not)'); do
         ask "volumes/$name/export" -X DELETE
-        post "volumes/$name/rename" "{\"name\": \"aside-$SRANDOM\"}"
+        await post "volumes/$name/rename" "{\"name\": \"aside-$SRANDOM\"}"
     done
     ask trash -X DELETE
 }
