@@ -160,7 +160,7 @@ END
 # --- the cluster of the current host; curl starts faster than mirach ---
 
 ask() { # PATH [CURL-OPTION...]
-    curl -sS --fail-with-body -m 90 -w '\n' --unix-socket /var/lib/mirach/node/admin.sock "${@:2}" "http://localhost/v1/$1"
+    command curl -sS --fail-with-body -m 90 -w '\n' --unix-socket /var/lib/mirach/node/admin.sock "${@:2}" "http://localhost/v1/$1"
 }
 
 post() { # PATH BODY
