@@ -2,6 +2,7 @@ package io.mirach.cli;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.command.ExitCode;
 import io.mirach.model.Printable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;

@@ -1,5 +1,6 @@
 package io.mirach.cli;
 
+import io.mirach.command.CommandProvider;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

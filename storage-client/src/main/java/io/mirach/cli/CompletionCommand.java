@@ -1,5 +1,6 @@
 package io.mirach.cli;
 
+import io.mirach.command.ExitCode;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;

@@ -1,5 +1,6 @@
 package io.mirach.cli;
 
+import io.mirach.command.ExitCode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;

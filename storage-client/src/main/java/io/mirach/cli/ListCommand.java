@@ -1,6 +1,7 @@
 package io.mirach.cli;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.command.ExitCode;
 import io.mirach.model.Printable;
 import java.io.PrintWriter;
 import java.util.Iterator;

@@ -1,5 +1,7 @@
 package io.mirach.cli;
 
+import io.mirach.command.CommandProvider;
+import io.mirach.command.ExitCode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.mirach.gateway;
 
-import io.mirach.cli.ExitCode;
 import io.mirach.client.transport.OwnAddresses;
+import io.mirach.command.ExitCode;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;

@@ -1,6 +1,6 @@
 package io.mirach.gateway;
 
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.model.trust.Sha256;
 import io.mirach.tls.Keyring;
 import java.io.PrintWriter;

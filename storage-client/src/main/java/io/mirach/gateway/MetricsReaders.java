@@ -1,7 +1,7 @@
 package io.mirach.gateway;
 
-import io.mirach.serving.LocalPeers;
-import io.mirach.serving.SystemUsers;
+import io.mirach.os.LocalPeers;
+import io.mirach.os.SystemUsers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;

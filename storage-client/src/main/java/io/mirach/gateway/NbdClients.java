@@ -5,7 +5,7 @@ import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
 import io.mirach.nbd.ExportCatalog;
 import io.mirach.nbd.Reception;
-import io.mirach.serving.LocalPeers;
+import io.mirach.os.LocalPeers;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
 import io.netty.channel.Channel;

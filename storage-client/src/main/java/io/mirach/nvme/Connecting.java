@@ -2,7 +2,7 @@ package io.mirach.nvme;
 
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
-import io.mirach.serving.LocalPeers;
+import io.mirach.os.LocalPeers;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;

@@ -2,10 +2,10 @@ package io.mirach.nvme;
 
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.NvmeAddress;
+import io.mirach.os.LocalPeers;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
-import io.mirach.serving.LocalPeers;
 import io.mirach.serving.MemoryBudget;
 import io.mirach.serving.ReceiveBuffers;
 import io.mirach.serving.TcpListeners;

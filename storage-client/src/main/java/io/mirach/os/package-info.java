@@ -1,4 +1,7 @@
-/** Runs other programs and replaces files, for all parts of Mirach. */
+/**
+ * Asks the operating system, for all parts of Mirach: programs, files, users, and calls that may
+ * hang.
+ */
 @NullMarked
 package io.mirach.os;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.mirach.admin.DeadEndpoint;
 import io.mirach.admin.FakeAdminServer;
+import io.mirach.command.ExitCode;
 import io.mirach.gateway.GatewayCommands;
 import io.mirach.protocol.ErrorCode;
 import java.io.IOException;

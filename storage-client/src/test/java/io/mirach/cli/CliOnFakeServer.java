@@ -1,6 +1,7 @@
 package io.mirach.cli;
 
 import io.mirach.admin.FakeAdminServer;
+import io.mirach.command.CommandProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

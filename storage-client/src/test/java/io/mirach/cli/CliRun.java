@@ -4,6 +4,7 @@ import io.mirach.cli.access.AccessCommandProvider;
 import io.mirach.cli.cluster.ClusterCommandProvider;
 import io.mirach.cli.load.LoadCommandProvider;
 import io.mirach.cli.volume.VolumeCommandProvider;
+import io.mirach.command.CommandProvider;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -3,6 +3,8 @@ package io.mirach.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.command.CommandProvider;
+import io.mirach.command.ExitCode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.nio.file.Path;

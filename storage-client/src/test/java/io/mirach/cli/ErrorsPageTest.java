@@ -3,6 +3,7 @@ package io.mirach.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.ErrorView;
+import io.mirach.command.ExitCode;
 import io.mirach.protocol.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;

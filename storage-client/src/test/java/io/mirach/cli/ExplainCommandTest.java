@@ -7,6 +7,7 @@ import io.mirach.admin.FakeAdminServer;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.VolumeView;
+import io.mirach.command.ExitCode;
 import io.mirach.model.IoLimits;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.Pool;

@@ -12,6 +12,7 @@ import io.mirach.admin.SpaceView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.UsableSpace;
+import io.mirach.command.ExitCode;
 import io.mirach.model.Attachment;
 import io.mirach.model.NodeDuty;
 import io.mirach.protocol.cluster.EndedExport;

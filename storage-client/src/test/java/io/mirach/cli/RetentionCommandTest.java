@@ -6,6 +6,7 @@ import io.mirach.admin.ExpiringView;
 import io.mirach.admin.SchedulePreview;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.cli.backup.BackupCommandProvider;
+import io.mirach.command.CommandProvider;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.VolumeView;
+import io.mirach.command.ExitCode;
 import io.mirach.model.NodeDuty;
 import java.io.BufferedReader;
 import java.io.IOException;

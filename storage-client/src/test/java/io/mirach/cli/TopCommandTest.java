@@ -7,6 +7,7 @@ import io.mirach.admin.DeadEndpoint;
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.NodeSummary;
+import io.mirach.command.ExitCode;
 import io.mirach.model.Attachment;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PathState;

@@ -3,6 +3,7 @@ package io.mirach.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.VolumeView;
+import io.mirach.command.ExitCode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;

@@ -2,7 +2,7 @@ package io.mirach.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.nbd.ClientTool;
+import io.mirach.testing.ClientTool;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.client.VolumeIo;
 import io.mirach.nbd.ClientPresence;
-import io.mirach.nbd.SparseVolume;
+import io.mirach.testing.SparseVolume;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;

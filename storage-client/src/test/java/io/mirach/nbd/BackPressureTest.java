@@ -3,6 +3,7 @@ package io.mirach.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.serving.MemoryBudget;
+import io.mirach.testing.SparseVolume;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;

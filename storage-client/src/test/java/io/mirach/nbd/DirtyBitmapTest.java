@@ -3,6 +3,7 @@ package io.mirach.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.nbd.ExportDescription.DirtyBitmap;
+import io.mirach.testing.SparseVolume;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;

@@ -4,6 +4,7 @@ import static io.mirach.nbd.SessionOnSparseVolume.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.protocol.ErrorCode;
+import io.mirach.testing.SparseVolume;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Arrays;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.client.transport.EventLoops;
 import io.mirach.nbd.ExportDescription.DirtyBitmap;
+import io.mirach.testing.SparseVolume;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

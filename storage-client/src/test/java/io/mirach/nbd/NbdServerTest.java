@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.client.transport.EventLoops;
 import io.mirach.protocol.MirachException;
+import io.mirach.testing.SparseVolume;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

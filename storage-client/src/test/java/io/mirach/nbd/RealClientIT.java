@@ -3,6 +3,8 @@ package io.mirach.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.client.transport.EventLoops;
+import io.mirach.testing.ClientTool;
+import io.mirach.testing.SparseVolume;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

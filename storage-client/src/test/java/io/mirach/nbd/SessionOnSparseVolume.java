@@ -2,6 +2,7 @@ package io.mirach.nbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.testing.SparseVolume;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 

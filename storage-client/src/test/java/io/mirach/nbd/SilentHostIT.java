@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mirach.client.transport.EventLoops;
+import io.mirach.testing.ClientTool;
+import io.mirach.testing.SparseVolume;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;

@@ -2,6 +2,7 @@ package io.mirach.nbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.testing.SparseVolume;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;

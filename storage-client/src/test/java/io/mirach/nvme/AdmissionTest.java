@@ -5,7 +5,7 @@ import static io.mirach.nvme.OneSubsystem.HOST;
 import static io.mirach.nvme.RawHost.DO_NOT_RETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.serving.LocalPeers;
+import io.mirach.os.LocalPeers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

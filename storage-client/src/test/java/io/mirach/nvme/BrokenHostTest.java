@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.Attachment;
-import io.mirach.nbd.SparseVolume;
+import io.mirach.testing.SparseVolume;
 import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;

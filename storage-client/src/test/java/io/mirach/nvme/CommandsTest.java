@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.Attachment;
-import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.testing.SparseVolume;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;

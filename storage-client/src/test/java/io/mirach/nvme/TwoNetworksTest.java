@@ -4,7 +4,7 @@ import static io.mirach.nvme.OneSubsystem.filled;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.mirach.nbd.SparseVolume;
+import io.mirach.testing.SparseVolume;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 

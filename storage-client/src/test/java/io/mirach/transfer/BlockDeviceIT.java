@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mirach.model.Block;
-import io.mirach.nbd.ClientTool;
-import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.testing.ClientTool;
+import io.mirach.testing.SparseVolume;
 import io.netty.buffer.Unpooled;
 import java.io.PrintWriter;
 import java.io.StringWriter;

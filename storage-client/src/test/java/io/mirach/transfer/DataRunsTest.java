@@ -3,7 +3,8 @@ package io.mirach.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mirach.nbd.SparseVolume;
+import io.mirach.testing.SparseVolume;
+import io.mirach.testing.VolumeBytes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

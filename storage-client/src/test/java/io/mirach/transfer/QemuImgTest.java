@@ -4,11 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.client.transport.EventLoops;
-import io.mirach.nbd.ClientTool;
 import io.mirach.nbd.OneVolume;
-import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.testing.ClientTool;
+import io.mirach.testing.SparseVolume;
+import io.mirach.testing.VolumeBytes;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.mirach.server;
 
-import io.mirach.backup.key.KeyVersion;
-import io.mirach.backup.key.KeyWrapper;
-import io.mirach.backup.key.TransitKeys;
+import io.mirach.key.KeyVersion;
+import io.mirach.key.KeyWrapper;
+import io.mirach.key.TransitKeys;
 import io.mirach.model.backup.WrappedKey;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,10 +1,8 @@
 package io.mirach.ops;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -16,12 +14,6 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.Slice;
-import io.mirach.backup.key.KeyVersion;
-import io.mirach.backup.key.KeyWrapper;
-import io.mirach.backup.key.TransitKeys;
-import io.mirach.backup.key.TransitSettings;
-import io.mirach.cli.CommandProvider;
-import io.mirach.cli.ExitCode;
 import java.util.stream.Stream;
 
 /** Which package may know which: the arrows of ARCHITECTURE.md. */
@@ -29,7 +21,7 @@ import java.util.stream.Stream;
 class ArchitectureTest {
     /** What a package that contributes commands to the CLI may know of it. */
     private static final DescribedPredicate<JavaClass> COMMAND_CONTRACT =
-            type(CommandProvider.class).or(type(ExitCode.class));
+            resideInAPackage("io.mirach.command");
 
     private static final String STORE = "io.mirach.server.store";
     private static final String CHAOS = "io.mirach.ops.chaos";
@@ -41,13 +33,17 @@ class ArchitectureTest {
     @ArchTest static final ArchRule tls = knowsOnly("tls", "protocol", "model");
     @ArchTest static final ArchRule client = knowsOnly("client", "tls", "protocol", "model");
     @ArchTest static final ArchRule os = knowsOnly("os");
+
+    @ArchTest
+    static final ArchRule key = knowsOnly("key", "config", "os", "tls", "protocol", "model");
+
     @ArchTest static final ArchRule serving = knowsOnly("serving", "client", "os");
 
     @ArchTest
     static final ArchRule nbd = knowsOnly("nbd", "serving", "client", "protocol", "model");
 
     @ArchTest
-    static final ArchRule nvme = knowsOnly("nvme", "serving", "client", "protocol", "model");
+    static final ArchRule nvme = knowsOnly("nvme", "serving", "os", "client", "protocol", "model");
 
     @ArchTest static final ArchRule config = knowsOnly("config", "tls", "protocol");
 
@@ -56,6 +52,7 @@ class ArchitectureTest {
             knowsOnly(
                     "gateway",
                     "backup",
+                    "os",
                     "nbd",
                     "nvme",
                     "serving",
@@ -92,7 +89,16 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule backup =
             knowsOnly(
-                    "backup", "transfer", "client", "admin", "config", "tls", "protocol", "model");
+                    "backup",
+                    "transfer",
+                    "key",
+                    "os",
+                    "client",
+                    "admin",
+                    "config",
+                    "tls",
+                    "protocol",
+                    "model");
 
     @ArchTest
     static final ArchRule backupHasNoCycles =
@@ -110,6 +116,8 @@ class ArchitectureTest {
                     "nbd",
                     "transfer",
                     "backup",
+                    "key",
+                    "os",
                     "admin",
                     "host",
                     "load",
@@ -142,19 +150,13 @@ class ArchitectureTest {
                     .should()
                     .dependOnClassesThat(
                             resideInAnyPackage(
-                                            "io.mirach.nbd..",
-                                            "io.mirach.nvme..",
-                                            "io.mirach.gateway..",
-                                            "io.mirach.backup..")
-                                    // Nodes unwrap the data keys of volumes by the same key
-                                    // service.
-                                    .and(
-                                            not(
-                                                    belongToAnyOf(
-                                                            KeyWrapper.class,
-                                                            KeyVersion.class,
-                                                            TransitKeys.class,
-                                                            TransitSettings.class))));
+                                    "io.mirach.nbd..",
+                                    "io.mirach.nvme..",
+                                    "io.mirach.gateway..",
+                                    "io.mirach.serving..",
+                                    "io.mirach.backup..",
+                                    "io.mirach.transfer..",
+                                    "io.mirach.cli.."));
 
     @ArchTest
     static final ArchRule ratisStaysBehindItsSeam =

@@ -1,6 +1,6 @@
 package io.mirach.ops.csi;
 
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import io.mirach.ops.csi.backup.ClaimBackupsCommand;
 import io.mirach.ops.csi.backup.ClaimBindCommand;
 import io.mirach.ops.csi.backup.ClaimRestoreCommand;

@@ -1,6 +1,6 @@
 package io.mirach.ops.csi;
 
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.ops.csi.rpc.Rpc;
 import io.mirach.ops.csi.rpc.SocketServer;
 import io.mirach.protocol.MirachException;

@@ -2,9 +2,9 @@ package io.mirach.ops.dev;
 
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.CliContext;
-import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.Progress;
+import io.mirach.command.ExitCode;
 import io.mirach.model.NbdUri;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;

@@ -1,6 +1,6 @@
 package io.mirach.ops.dev;
 
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import java.util.List;
 
 /** Contributes {@code mirach dev}. */

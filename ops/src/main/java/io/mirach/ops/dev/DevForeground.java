@@ -1,8 +1,8 @@
 package io.mirach.ops.dev;
 
 import io.mirach.cli.CliClock;
-import io.mirach.cli.ExitCode;
 import io.mirach.cli.Progress;
+import io.mirach.command.ExitCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.mirach.ops.dev;
 
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

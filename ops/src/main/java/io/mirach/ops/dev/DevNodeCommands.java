@@ -1,6 +1,6 @@
 package io.mirach.ops.dev;
 
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.Optional;

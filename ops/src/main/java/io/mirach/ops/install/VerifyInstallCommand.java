@@ -1,6 +1,6 @@
 package io.mirach.ops.install;
 
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.StoredKeyView;
-import io.mirach.backup.key.KeyFiles;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;

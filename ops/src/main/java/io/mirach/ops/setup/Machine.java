@@ -2,10 +2,10 @@ package io.mirach.ops.setup;
 
 import io.mirach.cli.CliContext;
 import io.mirach.cli.Confirmation;
-import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.OrderlyEnd;
 import io.mirach.cli.Progress;
+import io.mirach.command.ExitCode;
 import io.mirach.config.HostName;
 import io.mirach.model.Printable;
 import io.mirach.ops.disk.NodeHost;

@@ -1,8 +1,8 @@
 package io.mirach.ops.storagepod;
 
 import io.mirach.cli.CliContext;
-import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
+import io.mirach.command.ExitCode;
 import io.mirach.gateway.GatewayConfig;
 import io.mirach.gateway.GatewayConfigFile;
 import io.mirach.protocol.MirachException;

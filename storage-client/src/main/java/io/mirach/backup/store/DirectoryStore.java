@@ -1,5 +1,6 @@
 package io.mirach.backup.store;
 
+import io.mirach.os.Deadline;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.EOFException;

@@ -2,6 +2,7 @@ package io.mirach.backup.store;
 
 import io.mirach.model.Printable;
 import io.mirach.model.backup.Problem;
+import io.mirach.os.Deadline;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;

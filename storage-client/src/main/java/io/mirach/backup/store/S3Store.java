@@ -6,6 +6,7 @@ import static io.mirach.backup.store.S3Errors.isRefusal;
 
 import io.mirach.backup.store.S3Listing.Cursor;
 import io.mirach.backup.store.S3Listing.Version;
+import io.mirach.os.Deadline;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.ByteArrayInputStream;

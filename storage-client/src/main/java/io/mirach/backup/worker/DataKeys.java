@@ -2,9 +2,9 @@ package io.mirach.backup.worker;
 
 import io.mirach.backup.chain.ChainKeys;
 import io.mirach.backup.chain.Upload;
-import io.mirach.backup.key.KeyVersion;
-import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.store.ObjectStore;
+import io.mirach.key.KeyVersion;
+import io.mirach.key.KeyWrapper;
 import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.WrappedChainKey;
 import io.mirach.model.backup.WrappedKey;

@@ -1,7 +1,7 @@
 package io.mirach.cli.access;
 
-import io.mirach.cli.ExitCode;
 import io.mirach.cli.Secrets;
+import io.mirach.command.ExitCode;
 import io.mirach.gateway.GatewayConfig;
 import io.mirach.gateway.GatewayConfigFile;
 import io.mirach.gateway.GatewayJoin;

@@ -1,6 +1,6 @@
 package io.mirach.cli.backup;
 
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import java.util.List;
 
 /** {@code mirach backup-store}, {@code mirach backup} and {@code mirach standby}. */

@@ -1,6 +1,6 @@
 package io.mirach.cli.host;
 
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import io.mirach.host.Machine;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.mirach.cli.key;
 
 import io.mirach.admin.backup.ErasureCertificateView;
-import io.mirach.backup.store.Deadline;
+import io.mirach.os.Deadline;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.mirach.cli.key;
 
 import io.mirach.backup.BackupSettings;
-import io.mirach.backup.key.KeyFiles;
-import io.mirach.backup.key.KeyHolder;
 import io.mirach.cli.MirachCommand;
+import io.mirach.key.KeyFiles;
+import io.mirach.key.KeyHolder;
 import io.mirach.model.VolumeName;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;

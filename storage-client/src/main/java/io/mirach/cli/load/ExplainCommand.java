@@ -2,9 +2,9 @@ package io.mirach.cli.load;
 
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.VolumeView;
-import io.mirach.cli.ExitCode;
 import io.mirach.cli.Table;
 import io.mirach.cli.TemporaryLogin;
+import io.mirach.command.ExitCode;
 import io.mirach.load.Hints;
 import io.mirach.load.TimeSpent;
 import io.mirach.load.TimeSpent.Place;

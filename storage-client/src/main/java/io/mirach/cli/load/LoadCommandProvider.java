@@ -1,6 +1,6 @@
 package io.mirach.cli.load;
 
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import java.util.List;
 
 /** Commands that tell what the cluster is busy with. */

@@ -2,10 +2,10 @@ package io.mirach.cli.transfer;
 
 import io.mirach.cli.ApiOptions;
 import io.mirach.cli.ByteSize;
-import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.PoolName;
 import io.mirach.cli.TemporaryLogin;
+import io.mirach.command.ExitCode;
 import io.mirach.model.VolumeName;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;

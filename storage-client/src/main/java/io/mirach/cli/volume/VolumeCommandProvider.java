@@ -1,6 +1,6 @@
 package io.mirach.cli.volume;
 
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import java.util.List;
 
 /** Commands for volumes and who uses them. */

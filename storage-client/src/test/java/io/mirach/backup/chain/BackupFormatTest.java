@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mirach.backup.BackupSettings;
-import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.store.DirectoryStore;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.backup.store.StoreIdentity;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.trust.Sha256;

@@ -7,7 +7,7 @@ import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.StoredChainView;
 import io.mirach.backup.format.ChainNames;
-import io.mirach.backup.key.KeyFiles;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.Problem;

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.mirach.backup.format.Sealed;
-import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.store.DirectoryStore;
 import io.mirach.client.OpenSnapshot;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.Manifest;
 import io.mirach.model.backup.Region;
-import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.testing.SparseVolume;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -1,14 +1,14 @@
 package io.mirach.backup.chain;
 
-import static io.mirach.backup.Failures.fails;
+import static io.mirach.testing.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.KeySurvey;
-import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.store.StoreIdentity;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;

@@ -1,6 +1,6 @@
 package io.mirach.backup.store;
 
-import static io.mirach.backup.Failures.fails;
+import static io.mirach.testing.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;

@@ -1,12 +1,12 @@
 package io.mirach.backup.worker;
 
-import static io.mirach.backup.Failures.fails;
+import static io.mirach.testing.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.backup.chain.ChainKeys;
-import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.store.DirectoryStore;
 import io.mirach.backup.store.StoreIdentity;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.WrappedChainKey;

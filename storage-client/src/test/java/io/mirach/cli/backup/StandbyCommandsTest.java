@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.cli.CliOnFakeServer;
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

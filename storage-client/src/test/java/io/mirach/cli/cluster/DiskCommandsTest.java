@@ -7,7 +7,7 @@ import io.mirach.admin.DiskView;
 import io.mirach.admin.UsableSpace;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -10,7 +10,7 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.ReplicaMove;

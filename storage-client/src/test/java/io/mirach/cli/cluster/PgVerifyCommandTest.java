@@ -9,7 +9,7 @@ import io.mirach.admin.VerificationView.State;
 import io.mirach.admin.VerificationView.Verdict;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -6,7 +6,7 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliOnFakeServer;
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import io.mirach.host.FakeMachine;
 import io.mirach.model.HostOrder;
 import io.mirach.model.IoLimits;

@@ -1,7 +1,7 @@
 package io.mirach.server.keys;
 
-import io.mirach.backup.key.TransitKeys;
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.key.TransitKeys;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;

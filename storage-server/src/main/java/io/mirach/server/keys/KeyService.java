@@ -1,6 +1,6 @@
 package io.mirach.server.keys;
 
-import io.mirach.backup.key.KeyWrapper;
+import io.mirach.key.KeyWrapper;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;

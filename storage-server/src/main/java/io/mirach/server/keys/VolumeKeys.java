@@ -1,6 +1,6 @@
 package io.mirach.server.keys;
 
-import io.mirach.backup.key.TransitKeys;
+import io.mirach.key.TransitKeys;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;

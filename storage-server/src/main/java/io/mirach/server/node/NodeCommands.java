@@ -1,6 +1,6 @@
 package io.mirach.server.node;
 
-import io.mirach.cli.CommandProvider;
+import io.mirach.command.CommandProvider;
 import java.util.List;
 import picocli.CommandLine.Command;
 

@@ -1,6 +1,6 @@
 package io.mirach.server.node;
 
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.server.node.config.NodeConfigFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.mirach.server.node;
 
-import io.mirach.cli.ExitCode;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.client.transport.OwnAddresses;
+import io.mirach.command.ExitCode;
 import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;

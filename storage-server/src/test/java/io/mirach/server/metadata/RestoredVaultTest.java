@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.mirach.backup.key.KeyVersion;
-import io.mirach.backup.key.KeyWrapper;
-import io.mirach.backup.key.TransitKeys;
+import io.mirach.key.KeyVersion;
+import io.mirach.key.KeyWrapper;
+import io.mirach.key.TransitKeys;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;

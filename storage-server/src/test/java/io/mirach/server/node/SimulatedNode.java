@@ -2,11 +2,11 @@ package io.mirach.server.node;
 
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeView;
-import io.mirach.backup.key.KeyWrapper;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.key.KeyWrapper;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Permission;

@@ -1,8 +1,8 @@
 package io.mirach.server.simulation;
 
-import io.mirach.backup.key.KeyVersion;
-import io.mirach.backup.key.KeyWrapper;
-import io.mirach.backup.key.TransitKeys;
+import io.mirach.key.KeyVersion;
+import io.mirach.key.KeyWrapper;
+import io.mirach.key.TransitKeys;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;

@@ -1,7 +1,7 @@
 package io.mirach.ops.chaos;
 
 import io.mirach.cli.CliClock;
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.ops.chaos.backup.BackupRounds;
 import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.protocol.ErrorCode;

@@ -4,9 +4,9 @@ import static io.mirach.ops.clients.S3StoreIT.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.backup.BackupSettings;
-import io.mirach.backup.key.KeyHolder;
-import io.mirach.backup.key.KeyWrapper;
-import io.mirach.backup.key.TransitSettings;
+import io.mirach.key.KeyHolder;
+import io.mirach.key.KeyWrapper;
+import io.mirach.key.TransitSettings;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.tls.PrivateFiles;

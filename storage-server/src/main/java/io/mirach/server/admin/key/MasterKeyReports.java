@@ -2,7 +2,7 @@ package io.mirach.server.admin.key;
 
 import io.mirach.admin.StatusView;
 import io.mirach.admin.key.MasterKeyView;
-import io.mirach.backup.key.TransitKeys;
+import io.mirach.key.TransitKeys;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;

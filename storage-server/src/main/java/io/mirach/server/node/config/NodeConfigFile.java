@@ -6,10 +6,10 @@ import static io.mirach.config.ConfigFile.required;
 import static io.mirach.config.ConfigFile.size;
 import static io.mirach.config.ConfigFile.time;
 
-import io.mirach.backup.key.TransitSettings;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.config.ConfigFile;
+import io.mirach.key.TransitSettings;
 import io.mirach.model.Pool;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;

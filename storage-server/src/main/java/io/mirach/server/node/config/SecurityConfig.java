@@ -1,7 +1,7 @@
 package io.mirach.server.node.config;
 
-import io.mirach.backup.key.KeyWrapper;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.key.KeyWrapper;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.mirach.server.admin.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mirach.backup.key.KeyFiles;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.backup.WrappedKey;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.mirach.admin.NodeView;
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.StorageNode;

@@ -3,7 +3,7 @@ package io.mirach.server.simulation.backup;
 import io.mirach.admin.backup.AddKeyRequest;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.backup.KeyView;
-import io.mirach.backup.key.KeyFiles;
+import io.mirach.key.KeyFiles;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;

@@ -4,7 +4,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.format.ChainNames;
 import io.mirach.backup.format.KeyObject;
-import io.mirach.backup.key.KeyFiles;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;

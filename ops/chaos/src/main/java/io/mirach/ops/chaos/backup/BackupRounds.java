@@ -1,8 +1,8 @@
 package io.mirach.ops.chaos.backup;
 
 import io.mirach.admin.backup.BackupClient;
-import io.mirach.backup.key.KeyFiles;
 import io.mirach.cli.CliClock;
+import io.mirach.key.KeyFiles;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.cluster.Equipment;

@@ -1,6 +1,6 @@
 package io.mirach.ops.chaos.fault;
 
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.cluster.Gear;

@@ -1,7 +1,7 @@
 package io.mirach.ops.chaos.members;
 
 import io.mirach.cli.CliClock;
-import io.mirach.cli.ExitCode;
+import io.mirach.command.ExitCode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;

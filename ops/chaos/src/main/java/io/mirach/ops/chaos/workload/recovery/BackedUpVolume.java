@@ -12,7 +12,7 @@ import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
-import io.mirach.backup.key.KeyFiles;
+import io.mirach.key.KeyFiles;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeLabels;

@@ -1,7 +1,7 @@
-package io.mirach.backup.key;
+package io.mirach.key;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.mirach.backup.key.TransitService.Answer;
+import io.mirach.key.TransitService.Answer;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;

@@ -1,4 +1,4 @@
-package io.mirach.serving;
+package io.mirach.os;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.mirach.nbd;
+package io.mirach.testing;
 
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.Requester;
@@ -106,7 +106,7 @@ public final class SparseVolume implements AttachedVolume {
         failWith(code, "made to fail");
     }
 
-    synchronized void failWith(ErrorCode code, String detail) {
+    public synchronized void failWith(ErrorCode code, String detail) {
         failing = code;
         failureDetail = detail;
     }

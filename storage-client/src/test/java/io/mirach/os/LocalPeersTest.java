@@ -1,4 +1,4 @@
-package io.mirach.serving;
+package io.mirach.os;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

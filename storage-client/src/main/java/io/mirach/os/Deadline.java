@@ -1,4 +1,4 @@
-package io.mirach.backup.store;
+package io.mirach.os;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;

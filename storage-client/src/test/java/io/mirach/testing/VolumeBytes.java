@@ -1,14 +1,14 @@
-package io.mirach.transfer;
+package io.mirach.testing;
 
 import io.mirach.client.VolumeIo;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 
 /** All that a small volume holds. */
-final class VolumeBytes {
+public final class VolumeBytes {
     private VolumeBytes() {}
 
-    static byte[] of(VolumeIo volume) {
+    public static byte[] of(VolumeIo volume) {
         ByteBuf bytes = volume.read(0, (int) volume.sizeBytes()).join();
         try {
             return ByteBufUtil.getBytes(bytes);

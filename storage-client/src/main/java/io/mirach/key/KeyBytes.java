@@ -1,4 +1,4 @@
-package io.mirach.backup.key;
+package io.mirach.key;
 
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;

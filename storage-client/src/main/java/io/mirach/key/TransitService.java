@@ -1,9 +1,9 @@
-package io.mirach.backup.key;
+package io.mirach.key;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.mirach.backup.store.Deadline;
 import io.mirach.model.Printable;
+import io.mirach.os.Deadline;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;

@@ -1,7 +1,6 @@
-package io.mirach.gateway;
+package io.mirach.testing;
 
 import io.mirach.client.OpenSnapshot;
-import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
@@ -21,7 +20,7 @@ public final class FakeSnapshot implements OpenSnapshot {
     }
 
     /** As when the snapshot is deleted. */
-    void delete() {
+    public void delete() {
         closed.completeExceptionally(
                 new MirachException(ErrorCode.NO_SUCH_SNAPSHOT, name() + " was deleted"));
     }

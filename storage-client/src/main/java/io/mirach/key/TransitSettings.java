@@ -1,4 +1,4 @@
-package io.mirach.backup.key;
+package io.mirach.key;
 
 import io.mirach.config.CaFile;
 import io.mirach.config.ConfigFile;

@@ -1,6 +1,5 @@
-package io.mirach.serving;
+package io.mirach.os;
 
-import io.mirach.os.Subprocess;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;

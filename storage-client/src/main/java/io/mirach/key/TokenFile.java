@@ -1,6 +1,6 @@
-package io.mirach.backup.key;
+package io.mirach.key;
 
-import io.mirach.backup.store.Deadline;
+import io.mirach.os.Deadline;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
-package io.mirach.backup.key;
+package io.mirach.key;
 
-import io.mirach.backup.store.Deadline;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.model.trust.Sha256;
+import io.mirach.os.Deadline;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.PrivateFiles;

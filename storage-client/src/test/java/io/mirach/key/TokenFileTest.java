@@ -1,6 +1,6 @@
-package io.mirach.backup.key;
+package io.mirach.key;
 
-import static io.mirach.backup.Failures.fails;
+import static io.mirach.testing.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.protocol.ErrorCode;

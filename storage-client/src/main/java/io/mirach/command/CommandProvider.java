@@ -1,10 +1,10 @@
-package io.mirach.cli;
+package io.mirach.command;
 
 import java.util.List;
 
 /**
  * Contributes commands to {@code mirach}. Found by {@link java.util.ServiceLoader}: name the class
- * in {@code META-INF/services/io.mirach.cli.CommandProvider}.
+ * in {@code META-INF/services/io.mirach.command.CommandProvider}.
  *
  * <p>Each element is an instance of a class with picocli's {@code @Command}. Its name places it
  * under {@code mirach}. When a command of that name exists already, the two become one group: the
@@ -29,7 +29,7 @@ public interface CommandProvider {
     List<Object> commands();
 
     /**
-     * The order in which groups merge: lower ones first. {@link CommandList} orders the top level.
+     * The order in which groups merge: lower ones first. {@code CommandList} orders the top level.
      */
     default int place() {
         return 100;

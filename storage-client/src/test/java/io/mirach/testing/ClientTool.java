@@ -1,4 +1,4 @@
-package io.mirach.nbd;
+package io.mirach.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -29,7 +29,7 @@ public final class ClientTool {
         assumeTrue(isInstalled(program), program + " is not installed");
     }
 
-    static boolean isInstalled(String program) {
+    public static boolean isInstalled(String program) {
         return List.of(System.getenv("PATH").split(":")).stream()
                 .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
     }

@@ -1,4 +1,4 @@
-package io.mirach.backup.key;
+package io.mirach.key;
 
 /**
  * A place of wrapping keys, as the key officer sees it. Workers get only the {@link KeyWrapper}.

@@ -1,4 +1,4 @@
-package io.mirach.backup;
+package io.mirach.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

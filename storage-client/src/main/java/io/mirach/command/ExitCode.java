@@ -1,4 +1,4 @@
-package io.mirach.cli;
+package io.mirach.command;
 
 import io.mirach.protocol.ErrorCode;
 
