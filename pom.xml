@@ -19,7 +19,10 @@
   <modules>
     <module>raft</module>
     <module>storage-client/library</module>
-    <module>storage-client</module>
+    <module>storage-client/common</module>
+    <module>storage-client/backup</module>
+    <module>storage-client/gateway</module>
+    <module>storage-client/cli</module>
     <module>storage-server</module>
     <module>bench</module>
     <module>bench/jmh</module>
@@ -170,6 +173,21 @@
       <dependency>
         <groupId>io.mirach</groupId>
         <artifactId>mirach-client-library</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mirach</groupId>
+        <artifactId>mirach-client-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mirach</groupId>
+        <artifactId>mirach-client-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mirach</groupId>
+        <artifactId>mirach-client-gateway</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>io.mirach</groupId>
+      <artifactId>mirach-storage-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mirach</groupId>
       <artifactId>mirach-storage-server</artifactId>
     </dependency>
     <dependency>

@@ -18,7 +18,11 @@
     </dependency>
     <dependency>
       <groupId>io.mirach</groupId>
-      <artifactId>mirach-storage-client</artifactId>
+      <artifactId>mirach-client-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
       <groupId>org.rocksdb</groupId>
@@ -71,6 +75,12 @@
       <artifactId>logback-classic</artifactId>
       <scope>runtime</scope>
     </dependency>
+    <!-- Tests of clusters also run backups, transfers and commands. -->
+    <dependency>
+      <groupId>io.mirach</groupId>
+      <artifactId>mirach-storage-client</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>com.networknt</groupId>
       <artifactId>json-schema-validator</artifactId>
@@ -100,7 +110,7 @@
                   <arg file="${project.basedir}/src/main/build/ApiComments.java"/>
                   <arg file="${project.build.outputDirectory}/io/mirach/server/admin/openapi/comments.txt"/>
                   <arg file="${project.basedir}/../storage-client/library/src/main/java/io/mirach/admin"/>
-                  <arg file="${project.basedir}/../storage-client/src/main/java/io/mirach/load"/>
+                  <arg file="${project.basedir}/../storage-client/common/src/main/java/io/mirach/load"/>
                   <arg file="${project.basedir}/../storage-client/library/src/main/java/io/mirach/model"/>
                   <arg file="${project.basedir}/src/main/java/io/mirach/server/admin"/>
                 </exec>

@@ -18,8 +18,11 @@ class ManualTest {
     private static final List<String> SOURCES =
             List.of(
                     "raft/src/main",
-                    "storage-client/src/main",
                     "storage-client/library/src/main",
+                    "storage-client/common/src/main",
+                    "storage-client/backup/src/main",
+                    "storage-client/gateway/src/main",
+                    "storage-client/cli/src/main",
                     "storage-server/src/main",
                     "bench/src/main",
                     "bench/jmh/src/main",

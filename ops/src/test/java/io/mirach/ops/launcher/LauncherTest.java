@@ -27,7 +27,10 @@ class LauncherTest {
             List.of(
                     "raft",
                     "storage-client/library",
-                    "storage-client",
+                    "storage-client/common",
+                    "storage-client/backup",
+                    "storage-client/gateway",
+                    "storage-client/cli",
                     "storage-server",
                     "bench",
                     "ops",
@@ -81,7 +84,7 @@ class LauncherTest {
                 "echo \"mvn $*\" >> \""
                         + temp
                         + "/mvn-calls\"\nmkdir -p ops/target/mirach/lib\n"
-                        + "for m in raft client-library storage-client storage-server bench ops chaos; do\n"
+                        + "for m in raft client-library client-common client-backup client-gateway storage-client storage-server bench ops chaos; do\n"
                         + "  touch ops/target/mirach/lib/mirach-$m-1.jar\ndone\n");
         environment.put("PATH", path.toString());
         environment.put("JAVA_HOME", jdk("17.0.2", true).toString());
