@@ -27,8 +27,9 @@
     <module>bench</module>
     <module>bench/jmh</module>
     <module>ops</module>
-    <module>ops/chaos</module>
-    <module>ops/architecture</module>
+    <module>ops/testing/chaos</module>
+    <module>ops/testing/system</module>
+    <module>ops/testing/architecture</module>
   </modules>
 
   <properties>
@@ -596,6 +597,7 @@
             <includes>
               <include>*/src/*/java/**/*.java</include>
               <include>*/*/src/*/java/**/*.java</include>
+              <include>ops/testing/*/src/*/java/**/*.java</include>
             </includes>
             <googleJavaFormat>
               <version>${google.java.format.version}</version>

@@ -157,19 +157,18 @@
                   <includes>
                     <include>bin/**</include>
                     <include>conf/**</include>
-                    <include>chaos/run</include>
-                    <include>chaos/README.md</include>
-                    <include>chaos/RECOVERY.md</include>
-                    <include>chaos/disk-error.c</include>
-                    <include>chaos/power-loss.c</include>
-                    <include>chaos/slow-names.c</include>
-                    <include>chaos/wall-clock.c</include>
                   </includes>
                 </resource>
                 <resource>
                   <directory>${project.basedir}/packaging</directory>
                   <includes>
                     <include>systemd/**</include>
+                  </includes>
+                </resource>
+                <resource>
+                  <directory>${project.basedir}/testing</directory>
+                  <includes>
+                    <include>chaos/*.c</include>
                   </includes>
                 </resource>
                 <resource>

@@ -34,7 +34,7 @@ class LauncherTest {
                     "storage-server",
                     "bench",
                     "ops",
-                    "ops/chaos");
+                    "ops/testing/chaos");
     private static final List<String> TOOLS =
             List.of(
                     "sh",
