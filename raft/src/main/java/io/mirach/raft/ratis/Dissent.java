@@ -1,6 +1,6 @@
 package io.mirach.raft.ratis;
 
-import io.mirach.raft.ratis.peer.History;
+import io.mirach.raft.ratis.peer.TermHistory;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,7 +31,7 @@ final class Dissent {
     }
 
     /** Returns whether a majority contradicts, or a leader that a majority follows. */
-    synchronized boolean contradicts(UUID voter, History history, int voters, long nowNanos) {
+    synchronized boolean contradicts(UUID voter, TermHistory history, int voters, long nowNanos) {
         long term = history.leads() ? history.term() : -1;
         Voice before = voices.get(voter);
         long since =

@@ -1,6 +1,6 @@
 package io.mirach.raft.ratis;
 
-import io.mirach.raft.ratis.peer.History;
+import io.mirach.raft.ratis.peer.TermHistory;
 import java.io.IOException;
 import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The histories of one host's replicas; finds those that were outvoted. Thread-safe. */
-final class Histories implements History.Source {
+final class Histories implements TermHistory.Source {
     private static final Logger LOG = LoggerFactory.getLogger(Histories.class);
     private static final long TEND_SECONDS = 1;
 
@@ -47,7 +47,7 @@ final class Histories implements History.Source {
     }
 
     @Override
-    public History of(UUID id) throws IOException {
+    public TermHistory of(UUID id) throws IOException {
         RatisGroup<?> group =
                 groups.find(id).orElseThrow(() -> new IOException("no replica of " + id + " here"));
         try {
@@ -58,7 +58,7 @@ final class Histories implements History.Source {
     }
 
     @Override
-    public void compared(UUID id, UUID voter, History voters, boolean contradicts) {
+    public void compared(UUID id, UUID voter, TermHistory voters, boolean contradicts) {
         groups.find(id)
                 .ifPresent(
                         group -> {

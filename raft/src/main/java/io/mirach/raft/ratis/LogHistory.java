@@ -2,8 +2,8 @@ package io.mirach.raft.ratis;
 
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ratis.disk.AppliedMark;
-import io.mirach.raft.ratis.peer.History;
-import io.mirach.raft.ratis.peer.History.Span;
+import io.mirach.raft.ratis.peer.TermHistory;
+import io.mirach.raft.ratis.peer.TermHistory.Span;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a replica's {@link History} from its log, and remembers the committed part beyond a purge.
- * Thread-safe; may block on the disk.
+ * Reads a replica's {@link TermHistory} from its log, and remembers the committed part beyond a
+ * purge. Thread-safe; may block on the disk.
  */
 final class LogHistory {
     private static final Logger LOG = LoggerFactory.getLogger(LogHistory.class);
@@ -63,7 +63,7 @@ final class LogHistory {
                 : new LogPosition(last.getTerm(), last.getIndex());
     }
 
-    synchronized History read() {
+    synchronized TermHistory read() {
         LogPosition state = applied.get();
         long committed =
                 Math.max(state.index(), members.mark().map(AppliedMark::found).orElse(-1L));
@@ -95,7 +95,8 @@ final class LogHistory {
         }
         boolean leads = view.leads();
         long term = view.currentTerm();
-        return new History(term, leads && lastTerm == term, committed, List.copyOf(all.values()));
+        return new TermHistory(
+                term, leads && lastTerm == term, committed, List.copyOf(all.values()));
     }
 
     private static Span both(Span one, Span other) {

@@ -2,10 +2,10 @@ package io.mirach.raft.ratis;
 
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ratis.disk.RecycledSegments;
-import io.mirach.raft.ratis.peer.History;
 import io.mirach.raft.ratis.peer.HostPort;
 import io.mirach.raft.ratis.peer.PeerSettings;
 import io.mirach.raft.ratis.peer.PeerTransport;
+import io.mirach.raft.ratis.peer.TermHistory;
 import io.mirach.raft.ratis.peer.VoteGuard;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -109,7 +109,8 @@ final class RatisSettings {
         RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
     }
 
-    static PeerSettings peers(RaftHostConfig config, VoteGuard guard, History.Source histories) {
+    static PeerSettings peers(
+            RaftHostConfig config, VoteGuard guard, TermHistory.Source histories) {
         HostPort address = HostPort.parse(config.address());
         // Entries are gathered up to the limit, and one may go over it.
         long message = 2 * Math.max(2 << 20, largestEntryBytes(config)) + (1 << 20);

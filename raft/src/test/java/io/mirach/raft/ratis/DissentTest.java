@@ -2,7 +2,7 @@ package io.mirach.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.raft.ratis.peer.History;
+import io.mirach.raft.ratis.peer.TermHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 class DissentTest {
     private static final UUID ONE = new UUID(0, 1);
     private static final UUID TWO = new UUID(0, 2);
-    private static final History FOLLOWS = new History(2, false, 5, List.of());
-    private static final History LEADS = new History(2, true, 5, List.of());
+    private static final TermHistory FOLLOWS = new TermHistory(2, false, 5, List.of());
+    private static final TermHistory LEADS = new TermHistory(2, true, 5, List.of());
 
     private final Dissent dissent = new Dissent(Duration.ofNanos(100));
 

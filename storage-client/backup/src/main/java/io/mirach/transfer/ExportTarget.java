@@ -76,8 +76,8 @@ interface ExportTarget extends AutoCloseable {
         if (!Files.exists(given) || Files.isRegularFile(given)) {
             return DraftFile.create(resolved(given), force, err);
         }
-        return BlockDevice.is(given)
-                ? BlockDevice.open(given, force, err)
+        return TargetDevice.is(given)
+                ? TargetDevice.open(given, force, err)
                 : StreamTarget.open(given);
     }
 

@@ -306,7 +306,7 @@ public final class VolumeImport {
 
     private boolean isDevice(ImageSource source) throws IOException {
         Path path = source.file().orElse(Path.of(file.equals("-") ? "/dev/stdin" : file));
-        return Files.exists(path) && BlockDevice.is(path);
+        return Files.exists(path) && TargetDevice.is(path);
     }
 
     private String fromBackup(InputStream bytes, boolean onDevice)

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import io.mirach.admin.DeadEndpoint;
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.command.ExitCode;
-import io.mirach.gateway.GatewayCommands;
+import io.mirach.gateway.GatewayCommandProvider;
 import io.mirach.protocol.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ class CliErrorsTest {
         CliRun run =
                 CliRun.of(
                         CliRun.context(Map.of(), home, new FakeClock()),
-                        CliRun.commandsAnd(new GatewayCommands()),
+                        CliRun.commandsAnd(new GatewayCommandProvider()),
                         "gateway",
                         "start",
                         "--config",

@@ -100,7 +100,7 @@ final class Connecting implements Queue {
         if (request.entries() < 2 || request.entries() > MAX_QUEUE_ENTRIES) {
             refuse(request.command(), Status.INVALID_CONNECT, ENTRIES_AT, "a wrong queue size");
         } else {
-            Peer peer = connection.peer();
+            RemoteEnd peer = connection.peer();
             connection.after(
                     localPeers.ownerOf(peer.remote(), peer.local()),
                     owner -> {

@@ -298,7 +298,7 @@ final class Controller {
         }
     }
 
-    boolean hasAddressesOf(Peer other) {
+    boolean hasAddressesOf(RemoteEnd other) {
         return admin.peer().local().equals(other.local())
                 && admin.peer().remote().getAddress().equals(other.remote().getAddress());
     }

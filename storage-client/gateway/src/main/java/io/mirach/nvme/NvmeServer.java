@@ -117,8 +117,9 @@ public final class NvmeServer implements AutoCloseable {
     }
 
     private void accept(SocketChannel channel, boolean plain) {
-        Peer peer =
-                new Peer(channel.remoteAddress(), channel.localAddress(), plain, Optional.empty());
+        RemoteEnd peer =
+                new RemoteEnd(
+                        channel.remoteAddress(), channel.localAddress(), plain, Optional.empty());
         QueueConnection connection = new QueueConnection(channel, peer, this);
         if (!admit(connection)) {
             complain(peer, limits.maxConnections() + " connections are open");
@@ -160,7 +161,7 @@ public final class NvmeServer implements AutoCloseable {
     /**
      * A host that is refused comes again each second, for ever: so only a few a minute are told.
      */
-    synchronized void complain(Peer peer, String why) {
+    synchronized void complain(RemoteEnd peer, String why) {
         long now = System.nanoTime();
         if (now - complainingSinceNanos > COMPLAINT_PAUSE_NANOS) {
             complainingSinceNanos = now;

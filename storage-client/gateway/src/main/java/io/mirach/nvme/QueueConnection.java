@@ -32,7 +32,7 @@ final class QueueConnection extends ChannelInboundHandlerAdapter implements PduR
     private static final long LONGEST_CHECK_MS = 5000;
 
     private final Channel channel;
-    private volatile Peer peer;
+    private volatile RemoteEnd peer;
     private final NvmeServer server;
     private final PduReader reader;
     private final PduWriter writer;
@@ -54,7 +54,7 @@ final class QueueConnection extends ChannelInboundHandlerAdapter implements PduR
     private long silentMs;
     private boolean ended;
 
-    QueueConnection(Channel channel, Peer peer, NvmeServer server) {
+    QueueConnection(Channel channel, RemoteEnd peer, NvmeServer server) {
         this.channel = channel;
         this.peer = peer;
         this.server = server;
@@ -70,7 +70,7 @@ final class QueueConnection extends ChannelInboundHandlerAdapter implements PduR
         return channel;
     }
 
-    Peer peer() {
+    RemoteEnd peer() {
         return peer;
     }
 
@@ -177,7 +177,7 @@ final class QueueConnection extends ChannelInboundHandlerAdapter implements PduR
     }
 
     void hasProvenSecretOf(HostOrder order) {
-        peer = new Peer(peer.remote(), peer.local(), peer.plain(), order.secretsVersion());
+        peer = new RemoteEnd(peer.remote(), peer.local(), peer.plain(), order.secretsVersion());
     }
 
     /** Its host is admitted. */

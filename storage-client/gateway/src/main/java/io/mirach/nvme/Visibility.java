@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * @param trusted as for {@link NvmeLimits#allow}
  */
 record Visibility(
-        SubsystemCatalog catalog, NvmeLimits limits, Peer peer, boolean trusted, String host) {
+        SubsystemCatalog catalog, NvmeLimits limits, RemoteEnd peer, boolean trusted, String host) {
     private List<HostOrder> orders() {
         return catalog.all().stream()
                 .map(Subsystem::order)

@@ -4,7 +4,7 @@ import io.mirach.admin.backup.work.JobStep;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.DeletedVolumes;
-import io.mirach.server.metadata.backup.Lapses;
+import io.mirach.server.metadata.backup.EndedSchedules;
 import io.mirach.server.metadata.backup.RuleChange;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.time.AgreedTime;
@@ -41,7 +41,7 @@ public record RetentionClock(MetaState state, AgreedTime time) {
     public Optional<BackupChange> endOfLapses(Supplier<UUID> seed) {
         return state.image()
                 .filter(any -> !state.backups().lapses().isEmpty())
-                .map(image -> new Lapses(state.backups(), image).due())
+                .map(image -> new EndedSchedules(state.backups(), image).due())
                 .filter(due -> !due.isEmpty())
                 .map(
                         due ->

@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 public final class MetaGroup {
     private final Supplier<Optional<ReplicatedLog<MetaReply>>> localLog;
     private final ClusterRouting routing;
-    private final Secrets secrets;
+    private final SealedSecrets secrets;
     private volatile MetaState state = MetaState.EMPTY;
     private volatile long begunTerm = -1;
     // Guarded by this.
@@ -50,7 +50,7 @@ public final class MetaGroup {
             Keyring keyring) {
         this.localLog = localLog;
         this.routing = routing;
-        this.secrets = new Secrets(keyring, this::state);
+        this.secrets = new SealedSecrets(keyring, this::state);
     }
 
     /** Of a node without a state-dir. */
@@ -59,7 +59,7 @@ public final class MetaGroup {
         this(localLog, routing, Keyring.NONE);
     }
 
-    public Secrets secrets() {
+    public SealedSecrets secrets() {
         return secrets;
     }
 

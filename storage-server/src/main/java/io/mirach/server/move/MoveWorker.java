@@ -110,7 +110,8 @@ public final class MoveWorker implements AutoCloseable {
                             MoveJob.Work work =
                                     task.goal() == Goal.PURGE
                                             ? new SlotPurge(fresh)
-                                            : new Arrival(fresh, groups, chunks.peerRoom(), limit);
+                                            : new MoveArrival(
+                                                    fresh, groups, chunks.peerRoom(), limit);
                             Scheduler.start(
                                     "mirach-move", () -> fresh.run(work, () -> jobs.remove(key)));
                             return progress;

@@ -293,9 +293,9 @@ public final class ClusterMember implements AutoCloseable {
         links.lookUpAhead();
     }
 
-    /** See {@link Neighbours}. */
+    /** See {@link ConfiguredNodes}. */
     void askNeighbours(List<HttpEndpoint> endpoints) {
-        new Neighbours(
+        new ConfiguredNodes(
                         endpoints,
                         links.security().credentials(),
                         links.clusterId(),

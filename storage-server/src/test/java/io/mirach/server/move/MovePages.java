@@ -49,7 +49,7 @@ public record MovePages(
 
     public ByteBuf windows() {
         return SlotCommandCodec.encode(
-                Arrival.taking(root, move, at(source).windows(MoveCursor.START)));
+                MoveArrival.taking(root, move, at(source).windows(MoveCursor.START)));
     }
 
     public Optional<MoveCursor> difference() {

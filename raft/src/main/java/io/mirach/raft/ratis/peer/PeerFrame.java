@@ -51,7 +51,7 @@ final class PeerFrame {
     /** The log no longer has what the follower lacks. */
     static final byte NOTIFY_SNAPSHOT = 0x13;
 
-    /** Asks for a replica's {@link History}. */
+    /** Asks for a replica's {@link TermHistory}. */
     static final byte HISTORY = 0x14;
 
     /** Request and reply are {@link #PADDING}, or {@link #NOTHING}. */

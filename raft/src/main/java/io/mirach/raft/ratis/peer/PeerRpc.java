@@ -221,14 +221,14 @@ final class PeerRpc implements RaftServerRpc {
      */
     private void requireSameHistory(RaftRpcRequestProto header) throws IOException {
         UUID group = VoteGuard.group(header);
-        History own = settings.histories().of(group);
+        TermHistory own = settings.histories().of(group);
         if (own.leads()) {
             // By the time it answers, the voter may have entries that this history lacks.
             throw new IOException("the election in " + group + " is over");
         }
         UUID voter = UUID.fromString(header.getReplyId().toStringUtf8());
-        History voters =
-                History.decode(await(header, link -> link.call(PeerFrame.HISTORY, header)));
+        TermHistory voters =
+                TermHistory.decode(await(header, link -> link.call(PeerFrame.HISTORY, header)));
         boolean contradicts = own.contradicts(voters);
         settings.histories().compared(group, voter, voters, contradicts);
         if (contradicts) {
@@ -250,7 +250,7 @@ final class PeerRpc implements RaftServerRpc {
                             try {
                                 return settings.histories()
                                         .of(group.getUuid())
-                                        .contradicts(History.decode(told));
+                                        .contradicts(TermHistory.decode(told));
                             } catch (IOException e) {
                                 throw new CompletionException(e);
                             }

@@ -24,7 +24,7 @@ public record PeerSettings(
         long callTimeoutMillis,
         long silenceMillis,
         VoteGuard guard,
-        History.Source histories,
+        TermHistory.Source histories,
         PeerConnections connections,
         RaftMemory memory,
         LogSpace space) {}

@@ -53,7 +53,7 @@ class PeerRpcTest {
     private final List<PeerRpc> open = new ArrayList<>();
     private final AtomicInteger votes = new AtomicInteger();
     private final AtomicInteger contradictions = new AtomicInteger();
-    private final Map<UUID, History> histories = new ConcurrentHashMap<>();
+    private final Map<UUID, TermHistory> histories = new ConcurrentHashMap<>();
     private final UUID group = UUID.randomUUID();
     private final UUID asker = UUID.randomUUID();
     private final UUID answerer = UUID.randomUUID();
@@ -119,7 +119,7 @@ class PeerRpcTest {
         return rpc;
     }
 
-    private final class HistoryOf implements History.Source {
+    private final class HistoryOf implements TermHistory.Source {
         private final UUID host;
 
         HistoryOf(UUID host) {
@@ -127,12 +127,12 @@ class PeerRpcTest {
         }
 
         @Override
-        public History of(UUID group) {
-            return histories.getOrDefault(host, new History(0, false, -1, List.of()));
+        public TermHistory of(UUID group) {
+            return histories.getOrDefault(host, new TermHistory(0, false, -1, List.of()));
         }
 
         @Override
-        public void compared(UUID group, UUID voter, History voters, boolean contradicts) {
+        public void compared(UUID group, UUID voter, TermHistory voters, boolean contradicts) {
             if (contradicts) {
                 contradictions.incrementAndGet();
             }
@@ -183,8 +183,10 @@ class PeerRpcTest {
         PeerRpc asking = rpc(asker, LoopbackPorts.findFree(1));
         rpc(answerer, port);
         knows(asking, answerer, port);
-        histories.put(asker, new History(1, true, 0, List.of(new History.Span(1, 0, 1, 7))));
-        histories.put(answerer, new History(1, false, 2, List.of(new History.Span(1, 0, 2, 7))));
+        histories.put(
+                asker, new TermHistory(1, true, 0, List.of(new TermHistory.Span(1, 0, 1, 7))));
+        histories.put(
+                answerer, new TermHistory(1, false, 2, List.of(new TermHistory.Span(1, 0, 2, 7))));
 
         assertThatThrownBy(() -> asking.requestVote(vote(answerer)))
                 .isInstanceOf(IOException.class);

@@ -180,7 +180,7 @@ public final class Download {
         private final long aboveNumber;
         private final Target target;
         private final Pipeline pipeline;
-        private final Progress progress = new Progress(meter);
+        private final MeteredBytes progress = new MeteredBytes(meter);
 
         Pass(Manifest manifest, long aboveNumber, Target target, Pipeline pipeline) {
             this.backup = manifest.backup();

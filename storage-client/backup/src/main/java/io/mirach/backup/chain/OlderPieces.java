@@ -90,7 +90,7 @@ record OlderPieces(StoredChain chain, Pace.Share memory, Upload.Order order, int
                 });
     }
 
-    private Ranges fetch(Piece piece, int part, Budget.Lease lease) {
+    private Ranges fetch(Piece piece, int part, BufferBudget.Lease lease) {
         try (lease) {
             return chain.noting(
                     PieceId.of(region, piece),

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * What the jobs of a process share: two rates, and a {@link Budget} each for parts and for reads of
- * volumes. Thread-safe.
+ * What the jobs of a process share: two rates, and a {@link BufferBudget} each for parts and for
+ * reads of volumes. Thread-safe.
  */
 public final class Pace implements AutoCloseable {
     static final int PARTS = 6;
@@ -26,8 +26,8 @@ public final class Pace implements AutoCloseable {
     final Rate backup;
     final Rate restore;
 
-    private final Budget parts = new Budget(PARTS);
-    private final Budget readers = new Budget(READERS);
+    private final BufferBudget parts = new BufferBudget(PARTS);
+    private final BufferBudget readers = new BufferBudget(READERS);
     private final Deque<SoftReference<byte[]>> spare = new ConcurrentLinkedDeque<>();
     private final ExecutorService threads;
 
@@ -66,23 +66,23 @@ public final class Pace implements AutoCloseable {
 
         /** Runs work that has one part in memory, and asks for no other. */
         <T> T withPart(Blocking<T> work) throws IOException, InterruptedException {
-            Budget.Lease lease = takePart();
+            BufferBudget.Lease lease = takePart();
             try (lease) {
                 return work.run();
             }
         }
 
-        Budget.Lease takePart() throws InterruptedException {
+        BufferBudget.Lease takePart() throws InterruptedException {
             return parts.take(store, this);
         }
 
-        Optional<Budget.Lease> tryTakePart() {
+        Optional<BufferBudget.Lease> tryTakePart() {
             return parts.tryTake(store, this);
         }
 
         /** For a draft; must be given back once. */
         Buffer takeBuffer() throws InterruptedException {
-            Budget.Lease lease = takePart();
+            BufferBudget.Lease lease = takePart();
             SoftReference<byte[]> kept = spare.poll();
             byte[] bytes = kept == null ? null : kept.get();
             return new Buffer(lease, bytes == null ? new byte[PartDraft.BUFFER_BYTES] : bytes);
@@ -95,9 +95,9 @@ public final class Pace implements AutoCloseable {
 
     final class Buffer {
         final byte[] bytes;
-        private final Budget.Lease lease;
+        private final BufferBudget.Lease lease;
 
-        private Buffer(Budget.Lease lease, byte[] bytes) {
+        private Buffer(BufferBudget.Lease lease, byte[] bytes) {
             this.lease = lease;
             this.bytes = bytes;
         }

@@ -93,8 +93,8 @@ final class PieceWriter implements Difference.Sink, AutoCloseable {
      * For reading an older part. If that has to wait, the draft is sent first: merges that wait
      * with their drafts could wait for each other.
      */
-    Budget.Lease anotherPart() throws InterruptedException {
-        Optional<Budget.Lease> free = memory.tryTakePart();
+    BufferBudget.Lease anotherPart() throws InterruptedException {
+        Optional<BufferBudget.Lease> free = memory.tryTakePart();
         if (free.isPresent()) {
             return free.get();
         }

@@ -12,13 +12,13 @@ final class ReaderTurns implements Difference.Sink, AutoCloseable {
     /** A multiple of a part's size. */
     static final int TURN_BYTES = 32 << 20;
 
-    private final Budget readers;
+    private final BufferBudget readers;
     private final ObjectStore store;
     private final Difference.Sink sink;
-    private Budget.Lease lease;
+    private BufferBudget.Lease lease;
 
     /** Waits for the first turn. The sink is paused before each later wait. */
-    ReaderTurns(Budget readers, ObjectStore store, Difference.Sink sink)
+    ReaderTurns(BufferBudget readers, ObjectStore store, Difference.Sink sink)
             throws InterruptedException {
         this.readers = readers;
         this.store = store;

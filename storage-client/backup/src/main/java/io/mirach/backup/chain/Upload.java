@@ -102,7 +102,7 @@ public final class Upload {
         private final Pipeline pipeline;
         private final Optional<OpenSnapshot> from;
         private final long regionBlocks;
-        private final Progress progress = new Progress(meter);
+        private final MeteredBytes progress = new MeteredBytes(meter);
 
         /** By region: what the cluster lists as changed, which may be more than what differs. */
         private final long[] listedBytes;

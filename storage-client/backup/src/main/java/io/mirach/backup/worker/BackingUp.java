@@ -119,7 +119,7 @@ final class BackingUp {
     private StoredChain chain(ObjectStore store, BackupJob.Source source) {
         UUID id = source.backup().id().chain();
         ChainTerms terms = source.backup().terms();
-        DataKeys keys = new DataKeys(store, shop.keys());
+        WorkerKeys keys = new WorkerKeys(store, shop.keys());
         WrappedChainKey key =
                 source.key()
                         .orElseGet(

@@ -2,9 +2,9 @@ package io.mirach.backup.worker;
 
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
+import io.mirach.backup.chain.ChainVerification;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.chain.Sweep;
-import io.mirach.backup.chain.Verification;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.model.backup.WrappedChainKey;
 import java.util.Collection;
@@ -23,7 +23,7 @@ final class Chores {
             return done(job, StoredChain.remove(store, job.chain()) ? 1 : 0, Set.of(), Set.of());
         }
         WrappedChainKey key = job.key().orElseThrow();
-        DataKeys keys = new DataKeys(store, shop.keys());
+        WorkerKeys keys = new WorkerKeys(store, shop.keys());
         byte[] plain = keys.unwrap(job.chain(), key);
         StoredChain chain = new StoredChain(store, job.chain(), plain);
         switch (job.chore()) {
@@ -46,8 +46,8 @@ final class Chores {
             default -> {
                 // An ended chain has no backups that would repair it.
                 putKey(keys, chain, key, job);
-                Verification verification = new Verification(chain, shop.pace(), running);
-                Verification.Damage damage =
+                ChainVerification verification = new ChainVerification(chain, shop.pace(), running);
+                ChainVerification.Damage damage =
                         job.chore() == BackupJob.Chore.VERIFY
                                 ? verification.whole(job.number(), job.backups())
                                 : verification.share((int) job.number(), job.backups());
@@ -66,7 +66,7 @@ final class Chores {
     }
 
     private static void putKey(
-            DataKeys keys, StoredChain chain, WrappedChainKey key, BackupJob.Upkeep job) {
+            WorkerKeys keys, StoredChain chain, WrappedChainKey key, BackupJob.Upkeep job) {
         keys.put(chain.id(), key, job.lockedUntilMs());
         chain.lockKeys(job);
     }

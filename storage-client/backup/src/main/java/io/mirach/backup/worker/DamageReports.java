@@ -2,9 +2,9 @@ package io.mirach.backup.worker;
 
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
+import io.mirach.backup.chain.ChainVerification;
 import io.mirach.backup.chain.Meter;
 import io.mirach.backup.chain.StoredChain;
-import io.mirach.backup.chain.Verification;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.UUID;
 record DamageReports(Workshop shop, RunningJob running) {
     /** The next backup writes the damaged regions whole. */
     void ofRestore(StoredChain chain) {
-        Verification.Damage found = encountered(chain);
+        ChainVerification.Damage found = encountered(chain);
         mark(chain.id(), found.backups(), found.regions());
     }
 
@@ -27,8 +27,8 @@ record DamageReports(Workshop shop, RunningJob running) {
         mark(chain.id(), encountered(chain).backups(), Set.of());
     }
 
-    private Verification.Damage encountered(StoredChain chain) {
-        return new Verification(chain, shop.pace(), Meter.NONE).encountered();
+    private ChainVerification.Damage encountered(StoredChain chain) {
+        return new ChainVerification(chain, shop.pace(), Meter.NONE).encountered();
     }
 
     void mark(UUID chain, Set<Long> backups, Set<Integer> regions) {
@@ -49,7 +49,7 @@ record DamageReports(Workshop shop, RunningJob running) {
      * If a marked backup proves sound, the store was repaired, and the other marks may be outdated
      * too.
      */
-    void afterSound(Verification verification, BackupJob.Upkeep job) {
+    void afterSound(ChainVerification verification, BackupJob.Upkeep job) {
         if (job.chore() == BackupJob.Chore.VERIFY && job.damaged().contains(job.number())) {
             List<Long> others =
                     job.damaged().stream().filter(number -> number != job.number()).toList();

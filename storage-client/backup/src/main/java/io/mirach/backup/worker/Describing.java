@@ -28,7 +28,7 @@ final class Describing {
                 new StoredChain(
                         store,
                         job.chain(),
-                        new DataKeys(store, shop.keys()).unwrap(job.chain(), job.key()));
+                        new WorkerKeys(store, shop.keys()).unwrap(job.chain(), job.key()));
         ChainRecords.put(chain, record, job.description().lockedUntilMs());
         log.accept(new JobStep.Described(job.chain(), record.atMs(), record, true));
     }

@@ -42,7 +42,7 @@ final class Questions {
         }
         if (job instanceof BackupJob.WrapSample sample) {
             sample.other().ifPresent(shop.keys()::unwrap);
-            return shop.keys().wrap(sample.key(), DataKeys.random());
+            return shop.keys().wrap(sample.key(), WorkerKeys.random());
         }
         if (job instanceof BackupJob.SurveyKeys survey) {
             return new StoreKeys(shop.checked(survey.store()), shop.keys()).survey(survey);

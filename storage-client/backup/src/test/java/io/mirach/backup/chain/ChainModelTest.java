@@ -66,7 +66,7 @@ class ChainModelTest {
                 (number, manifest) -> {
                     source.assertRestores(number);
                     assertThat(source.verification().whole(number, source.numbers()))
-                            .isEqualTo(Verification.Damage.NONE);
+                            .isEqualTo(ChainVerification.Damage.NONE);
                     named.addAll(source.parts(manifest));
                     named.add(source.chain.names.manifest(number));
                 });

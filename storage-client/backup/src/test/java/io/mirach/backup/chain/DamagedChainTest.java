@@ -66,7 +66,7 @@ class DamagedChainTest {
         }
         assertThat(assertFails(ErrorCode.BACKUP_DAMAGED, () -> source.assertRestores(3)))
                 .contains(part);
-        Verification.Damage damage = new Verification.Damage(Set.of(2L, 3L), Set.of(1));
+        ChainVerification.Damage damage = new ChainVerification.Damage(Set.of(2L, 3L), Set.of(1));
         assertThat(source.verification().encountered()).isEqualTo(damage);
         assertThat(source.verification().whole(2, source.numbers())).isEqualTo(damage);
         assertThat(
@@ -82,7 +82,7 @@ class DamagedChainTest {
 
         source.assertRestores(4);
         assertThat(source.verification().whole(3, source.numbers()))
-                .isEqualTo(new Verification.Damage(Set.of(2L, 3L), Set.of()));
+                .isEqualTo(new ChainVerification.Damage(Set.of(2L, 3L), Set.of()));
     }
 
     @Test
@@ -94,7 +94,7 @@ class DamagedChainTest {
         assertThat(assertFails(ErrorCode.BACKUP_DAMAGED, () -> source.assertRestores(3)))
                 .contains("digest");
         assertThat(source.verification().whole(3, List.of(3L)))
-                .isEqualTo(new Verification.Damage(Set.of(3L), Set.of(1)));
+                .isEqualTo(new ChainVerification.Damage(Set.of(3L), Set.of(1)));
     }
 
     @Test
@@ -108,7 +108,9 @@ class DamagedChainTest {
         store.objects.remove(source.parts(last).get(Region.MAX_PIECES));
         source.assertRestores(source.write(67, 1).backUp().backup().id().number());
         assertThat(source.verification().encountered())
-                .isEqualTo(new Verification.Damage(Set.of(last.backup().id().number()), Set.of()));
+                .isEqualTo(
+                        new ChainVerification.Damage(
+                                Set.of(last.backup().id().number()), Set.of()));
     }
 
     @Test

@@ -187,8 +187,8 @@ final class Source {
         return new Download(chain, PACE, Meter.NONE);
     }
 
-    Verification verification() {
-        return new Verification(chain, PACE, Meter.NONE);
+    ChainVerification verification() {
+        return new ChainVerification(chain, PACE, Meter.NONE);
     }
 
     void assertRestores(long backup) {

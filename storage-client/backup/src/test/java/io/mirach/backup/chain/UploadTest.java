@@ -59,7 +59,7 @@ class UploadTest {
         assertThat(store.requests).hasSize(2);
         large.assertRestores(2);
         assertThat(large.verification().whole(2, large.numbers()))
-                .isEqualTo(Verification.Damage.NONE);
+                .isEqualTo(ChainVerification.Damage.NONE);
     }
 
     @Test

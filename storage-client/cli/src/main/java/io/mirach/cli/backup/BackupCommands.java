@@ -40,11 +40,11 @@ import picocli.CommandLine.Parameters;
 final class BackupCommands {
     /** A command for chains that this cluster has made. It asks for their ids first. */
     abstract static class OfChains extends ChangeCommand {
-        @Parameters(paramLabel = Source.LABEL, description = Source.HELP)
+        @Parameters(paramLabel = BackupSource.LABEL, description = BackupSource.HELP)
         String source = "";
 
-        final Source source() {
-            return Source.parse(source);
+        final BackupSource source() {
+            return BackupSource.parse(source);
         }
 
         @Override
@@ -66,10 +66,10 @@ final class BackupCommands {
                 () ->
                         new MirachException(
                                         ErrorCode.NO_SUCH_BACKUP,
-                                        Source.of(chain)
+                                        BackupSource.of(chain)
                                                 + " has no backup "
                                                 + number.map(String::valueOf).orElse("yet"))
-                                .withRemedy("mirach backup ls " + Source.of(chain)));
+                                .withRemedy("mirach backup ls " + BackupSource.of(chain)));
     }
 
     @Command(
@@ -97,7 +97,7 @@ final class BackupCommands {
         protected String check(AdminClient client) {
             return "back up "
                     + source().scheduled(new BackupClient(client).chains()).stream()
-                            .map(Source::of)
+                            .map(BackupSource::of)
                             .collect(Collectors.joining(", "));
         }
 
@@ -112,7 +112,7 @@ final class BackupCommands {
             for (ChainView chain : ordered) {
                 out.println(
                         noWait
-                                ? "requested a backup of " + Source.of(chain)
+                                ? "requested a backup of " + BackupSource.of(chain)
                                 : new JobWatch(spec, backups).backup(chain, chain.lastNumber()));
             }
         }
@@ -146,7 +146,7 @@ final class BackupCommands {
         @Override
         protected List<AdminCall> changes(AdminClient client) {
             BackupClient backups = new BackupClient(client);
-            ChainView chain = source().one(backups, Source::hasSchedule);
+            ChainView chain = source().one(backups, BackupSource::hasSchedule);
             return List.of(
                     BackupCalls.verify(
                             new BackupId(chain.id(), backup(backups, chain, number).number())));
@@ -155,19 +155,19 @@ final class BackupCommands {
         @Override
         protected String check(AdminClient client) {
             BackupClient backups = new BackupClient(client);
-            ChainView chain = source().one(backups, Source::hasSchedule);
+            ChainView chain = source().one(backups, BackupSource::hasSchedule);
             return "verify backup "
                     + backup(backups, chain, number).number()
                     + " of "
-                    + Source.of(chain);
+                    + BackupSource.of(chain);
         }
 
         @Override
         protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
             BackupClient backups = new BackupClient(client);
-            ChainView chain = source().one(backups, Source::hasSchedule);
+            ChainView chain = source().one(backups, BackupSource::hasSchedule);
             BackupView before = backup(backups, chain, number);
-            String what = "backup " + before.number() + " of " + Source.of(chain);
+            String what = "backup " + before.number() + " of " + BackupSource.of(chain);
             backups.verify(new BackupId(chain.id(), before.number()));
             if (noWait) {
                 out.println("requested the verification of " + what);
@@ -183,11 +183,11 @@ final class BackupCommands {
             if (current.get().damaged()) {
                 throw new MirachException(ErrorCode.BACKUP_DAMAGED, what + " is damaged")
                         .withRemedy(
-                                Source.hasSchedule(chain)
+                                BackupSource.hasSchedule(chain)
                                         ? "take a sound one: mirach backup create "
-                                                + Source.of(chain)
+                                                + BackupSource.of(chain)
                                         : "look for a sound one: mirach backup ls "
-                                                + Source.of(chain));
+                                                + BackupSource.of(chain));
             }
             out.println(what + " is sound");
         }
@@ -225,7 +225,7 @@ final class BackupCommands {
         protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
             BackupClient backups = new BackupClient(client);
             for (ChainView chain : source().chains(backups)) {
-                String what = "chain " + chain.id() + " of " + Source.of(chain);
+                String what = "chain " + chain.id() + " of " + BackupSource.of(chain);
                 if (chain.state() == ChainView.State.REMOVING) {
                     out.println(what + " is being removed");
                     continue;
@@ -282,9 +282,10 @@ final class BackupCommands {
                                             all
                                                     ? its.state() == ChainView.State.ENDED
                                                     : its.state() != ChainView.State.REMOVING);
-            if (all && Source.hasSchedule(chain)) {
+            if (all && BackupSource.hasSchedule(chain)) {
                 throw new MirachException(
-                                ErrorCode.CONFLICT, Source.of(chain) + " still has a schedule")
+                                ErrorCode.CONFLICT,
+                                BackupSource.of(chain) + " still has a schedule")
                         .withRemedy(
                                 "mirach backup schedule "
                                         + chain.volume()
@@ -300,7 +301,7 @@ final class BackupCommands {
                             ? "all backups (" + chain.backups() + ") in chain " + chain.id()
                             : "backup " + backup(client, chain, number).number())
                     + " of "
-                    + Source.of(chain);
+                    + BackupSource.of(chain);
         }
 
         @Override

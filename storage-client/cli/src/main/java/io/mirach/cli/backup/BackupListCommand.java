@@ -58,7 +58,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
     /** A backup, and where it is. */
     record Listed(String store, UUID chain, BackupView backup) {}
 
-    @Parameters(paramLabel = Source.LABEL, arity = "0..1", description = Source.HELP)
+    @Parameters(paramLabel = BackupSource.LABEL, arity = "0..1", description = BackupSource.HELP)
     Optional<String> source = Optional.empty();
 
     @Option(
@@ -75,12 +75,12 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
     @Option(names = "--missing", description = "List the volumes that have no backups.")
     boolean missing;
 
-    private Optional<Source> source() {
-        return source.map(text -> Source.parse(text).from(from));
+    private Optional<BackupSource> source() {
+        return source.map(text -> BackupSource.parse(text).from(from));
     }
 
     private Optional<String> store() {
-        return source().flatMap(Source::store).or(() -> from);
+        return source().flatMap(BackupSource::store).or(() -> from);
     }
 
     @Override
@@ -119,7 +119,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
         if (missing) {
             return shown(client.unprotected(), BackupListCommand::printMissing);
         }
-        Optional<Source> meant = source();
+        Optional<BackupSource> meant = source();
         if (from.isPresent()
                 || (store().isPresent()
                         && client.chains().stream().noneMatch(meant.orElseThrow()::means))) {
@@ -159,7 +159,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                             .toList(),
                     BackupListCommand::printStored);
         }
-        Source meant = source().orElseThrow();
+        BackupSource meant = source().orElseThrow();
         List<Listed> rows = new ArrayList<>();
         for (StoredChainView chain : chains.stream().filter(meant::means).toList()) {
             backups.apply(chain.id())
@@ -177,7 +177,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
         return shown(rows, BackupListCommand::printBackups);
     }
 
-    private static MirachException notFound(Source meant, List<StoredChainView> chains) {
+    private static MirachException notFound(BackupSource meant, List<StoredChainView> chains) {
         return new MirachException(
                         ErrorCode.NO_SUCH_BACKUP,
                         "found no backup of "
@@ -226,7 +226,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                             job ->
                                     out.println(
                                             "backing up "
-                                                    + Source.of(chain)
+                                                    + BackupSource.of(chain)
                                                     + ": "
                                                     + BackupWording.of(job)));
             chain.upkeepProgress()
@@ -234,11 +234,12 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                             job ->
                                     out.println(
                                             "upkeep of "
-                                                    + Source.of(chain)
+                                                    + BackupSource.of(chain)
                                                     + ": "
                                                     + BackupWording.of(job)));
             BackupWording.printGrace(chain, out);
-            BackupWording.print(Source.of(chain), chain.problem().or(chain::upkeepProblem), out);
+            BackupWording.print(
+                    BackupSource.of(chain), chain.problem().or(chain::upkeepProblem), out);
         }
     }
 

@@ -54,7 +54,11 @@ import picocli.CommandLine.Parameters;
             "  mirach backup restore vm1 --from /mnt/backups --keys DIR --file vm1.raw"
         })
 final class BackupRestoreCommand extends ChangeCommand {
-    @Parameters(index = "0", arity = "0..1", paramLabel = Source.LABEL, description = Source.HELP)
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = BackupSource.LABEL,
+            description = BackupSource.HELP)
     Optional<String> source = Optional.empty();
 
     @Parameters(
@@ -179,8 +183,8 @@ final class BackupRestoreCommand extends ChangeCommand {
         return super.call();
     }
 
-    private Source source() {
-        return Source.parse(source.orElseThrow()).from(from);
+    private BackupSource source() {
+        return BackupSource.parse(source.orElseThrow()).from(from);
     }
 
     private String store() {

@@ -187,7 +187,7 @@ final class BackupScheduleCommand extends RetentionCommand {
     private List<ChainView> scheduled(BackupClient client) {
         List<ChainView> all = client.chains();
         return volumes.stream()
-                .flatMap(volume -> new Source(store, volume).toTurnOff(all).stream())
+                .flatMap(volume -> new BackupSource(store, volume).toTurnOff(all).stream())
                 .distinct()
                 .toList();
     }
@@ -215,7 +215,9 @@ final class BackupScheduleCommand extends RetentionCommand {
         BackupClient backups = new BackupClient(client);
         if (off) {
             return "end the chains of "
-                    + scheduled(backups).stream().map(Source::of).collect(Collectors.joining(", "));
+                    + scheduled(backups).stream()
+                            .map(BackupSource::of)
+                            .collect(Collectors.joining(", "));
         }
         return "take "
                 + bodies(target(client)).stream()
@@ -237,7 +239,7 @@ final class BackupScheduleCommand extends RetentionCommand {
                 backups.unschedule(chain.id());
                 out.println(
                         "the chain of "
-                                + Source.of(chain)
+                                + BackupSource.of(chain)
                                 + " has ended; its backups stay until 'mirach backup rm'");
             }
             return;

@@ -72,7 +72,7 @@ final class BackupWording {
 
     static void printGrace(ChainView chain, PrintWriter out) {
         RetentionCommand.graceLines(chain.grace())
-                .forEach(line -> out.println(Source.of(chain) + ": grace period " + line));
+                .forEach(line -> out.println(BackupSource.of(chain) + ": grace period " + line));
         chain.expiring()
                 .ifPresent(
                         some ->

@@ -174,8 +174,8 @@ final class HandOverCommands {
             Set<String> volumes = new TreeSet<>(Set.of(volume));
             new BackupClient(client)
                     .chains().stream()
-                            .filter(Source.parse(volume)::means)
-                            .filter(Source::hasSchedule)
+                            .filter(BackupSource.parse(volume)::means)
+                            .filter(BackupSource::hasSchedule)
                             .forEach(chain -> volumes.addAll(chain.together()));
             return (undo ? "undo the demotion of " : "demote ") + String.join(", ", volumes);
         }
@@ -203,7 +203,9 @@ final class HandOverCommands {
             for (ChainView chain : chains) {
                 out.println(
                         new JobWatch(spec, backups)
-                                .backup(chain, now -> Source.hasSchedule(now) && !now.backingUp()));
+                                .backup(
+                                        chain,
+                                        now -> BackupSource.hasSchedule(now) && !now.backingUp()));
             }
             out.println(
                     "next, at the other site: mirach standby promote " + volume + " --lossless");

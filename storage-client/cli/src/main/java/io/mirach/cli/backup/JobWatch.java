@@ -128,9 +128,9 @@ public final class JobWatch {
     String backup(ChainView chain, Predicate<ChainView> done) throws InterruptedException {
         ChainView last =
                 await(
-                        "backing up " + Source.of(chain),
+                        "backing up " + BackupSource.of(chain),
                         () -> present(chain, done),
-                        done.or(now -> !Source.hasSchedule(now)),
+                        done.or(now -> !BackupSource.hasSchedule(now)),
                         now -> new Standing(now.progress(), now.problem()));
         BackupView newest =
                 last.newest()
@@ -140,12 +140,12 @@ public final class JobWatch {
                                         new MirachException(
                                                         ErrorCode.CONFLICT,
                                                         "the chain of "
-                                                                + Source.of(chain)
+                                                                + BackupSource.of(chain)
                                                                 + " ended before its backup was done")
                                                 .withRemedy("mirach backup ls"));
         return "%s has backup %s of %s, which added %s"
                 .formatted(
-                        Source.of(last),
+                        BackupSource.of(last),
                         newest.number(),
                         Wording.moment(newest.takenAtMs()),
                         ByteSize.format(newest.addedBytes()));
@@ -163,12 +163,14 @@ public final class JobWatch {
             // A chain that ends without a backup is removed.
             return replacement(chain).orElseThrow(() -> e);
         }
-        return Source.hasSchedule(now) || done.test(now) ? now : replacement(chain).orElse(now);
+        return BackupSource.hasSchedule(now) || done.test(now)
+                ? now
+                : replacement(chain).orElse(now);
     }
 
     private Optional<ChainView> replacement(ChainView chain) {
         return client.chains().stream()
-                .filter(Source::hasSchedule)
+                .filter(BackupSource::hasSchedule)
                 .filter(
                         next ->
                                 next.volumeId() == chain.volumeId()
@@ -180,7 +182,7 @@ public final class JobWatch {
             throws InterruptedException {
         record Sight(ChainView chain, boolean done) {}
         await(
-                doing + " " + Source.of(chain),
+                doing + " " + BackupSource.of(chain),
                 () -> {
                     ChainView now = client.chain(chain.id());
                     return new Sight(now, done.test(now));

@@ -144,7 +144,7 @@ final class StandbyCommands {
                 "  mirach standby create paris/db-data --fail-back    at the site that was lost"
             })
     static final class Create extends ChangeCommand {
-        @Parameters(paramLabel = "STORE/VOLUME", description = Source.HELP)
+        @Parameters(paramLabel = "STORE/VOLUME", description = BackupSource.HELP)
         String source = "";
 
         @Option(
@@ -191,7 +191,7 @@ final class StandbyCommands {
         boolean noWait;
 
         private StandbyRequest body() {
-            Source meant = Source.parse(source);
+            BackupSource meant = BackupSource.parse(source);
             Arguments.require(
                     meant.store().isPresent(),
                     "name a store and a volume",

@@ -49,7 +49,7 @@ import picocli.CommandLine.ParameterException;
             "  mirach map db --gateway host7 --gateway host8 --unencrypted",
             "  mkfs.ext4 \"$(mirach map db)\""
         })
-final class MapCommand extends DiskCommand {
+final class MapCommand extends HostDiskCommand {
     enum Output {
         TABLE,
         JSON
@@ -257,7 +257,7 @@ final class MapCommand extends DiskCommand {
     @Override
     protected List<AdminCall> changes(AdminClient client) {
         String host = HostIdentity.proposed(machine).nqn();
-        Source source = source(client, host);
+        MapSource source = source(client, host);
         Optional<HostOrderView> before = source.existing().flatMap(volume -> orderOf(volume, host));
         List<GatewayChoice> paths = choose(client, before);
         List<String> at = paths.stream().map(GatewayChoice::gateway).toList();
@@ -265,7 +265,7 @@ final class MapCommand extends DiskCommand {
                 call(source.volume(), request(host, at, ownAddresses(paths, before))));
     }
 
-    private String inTheWay(Source source) {
+    private String inTheWay(MapSource source) {
         return String.join(", ", source.existing().map(this::inTheWay).orElse(List.of()));
     }
 
@@ -290,7 +290,7 @@ final class MapCommand extends DiskCommand {
     @Override
     protected String check(AdminClient client) {
         String host = HostIdentity.proposed(machine).nqn();
-        Source source = source(client, host);
+        MapSource source = source(client, host);
         Optional<HostOrderView> before = source.existing().flatMap(volume -> orderOf(volume, host));
         List<String> at = choose(client, before).stream().map(GatewayChoice::gateway).toList();
         String others = inTheWay(source);
@@ -316,7 +316,7 @@ final class MapCommand extends DiskCommand {
         // Wrong options are told before anything is created.
         mode();
         limit();
-        Source source = source(client, host.nqn());
+        MapSource source = source(client, host.nqn());
         leaves("repeat the command, or run 'mirach unmap " + name + "'");
         VolumeView volume = source.open();
         try {

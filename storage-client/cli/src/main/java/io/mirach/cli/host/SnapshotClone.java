@@ -45,7 +45,7 @@ record SnapshotClone(
     }
 
     private boolean isKept(VolumeView volume) {
-        return kept.equals(Optional.of(DiskCommand.namespace(cluster, volume)));
+        return kept.equals(Optional.of(HostDiskCommand.namespace(cluster, volume)));
     }
 
     private static <T> Optional<T> ifExists(Supplier<T> lookUp) {
@@ -60,7 +60,7 @@ record SnapshotClone(
     }
 
     /** Any other volume of the clone's name is left alone, and makes {@link #create} fail. */
-    Source source() {
+    MapSource source() {
         SnapshotView view = client.snapshot(snapshot);
         String name = nameFor(view);
         Optional<VolumeView> found =
@@ -68,15 +68,15 @@ record SnapshotClone(
                         .filter(this::isOwn)
                         .filter(clone -> view.clones().contains(name));
         Optional<VolumeView> mapped =
-                found.filter(clone -> DiskCommand.orderOf(clone, host).isPresent());
+                found.filter(clone -> HostDiskCommand.orderOf(clone, host).isPresent());
         if (kept.isPresent() && mapped.filter(this::isKept).isEmpty()) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "this host still has an earlier mapping of " + snapshot)
                     .withRemedy("run 'mirach unmap " + snapshot + "' first");
         }
-        return mapped.<Source>map(Source.Existing::new)
-                .orElseGet(() -> new Source.NewClone(this, name, found.isPresent()));
+        return mapped.<MapSource>map(MapSource.Existing::new)
+                .orElseGet(() -> new MapSource.NewClone(this, name, found.isPresent()));
     }
 
     private CloneRequest request(String name) {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Command;
                     + " otherwise in use. It also succeeds if the volume is not mapped."
         },
         footer = {"", "Example:", "  mirach unmap db"})
-final class UnmapCommand extends DiskCommand {
+final class UnmapCommand extends HostDiskCommand {
     /**
      * @param order empty if the host was fenced, or the volume is deleted
      * @param volume its name by now; empty if that is unknown

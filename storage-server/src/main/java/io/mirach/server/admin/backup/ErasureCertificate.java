@@ -5,7 +5,7 @@ import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.Secrets;
+import io.mirach.server.cluster.SealedSecrets;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.backup.Erasure;
 import io.mirach.server.metadata.trust.Authority;
@@ -64,7 +64,7 @@ record ErasureCertificate(
     }
 
     /** Signed by the present CA. */
-    static ErasureCertificateView of(Erasure erasure, MetaState state, Secrets secrets) {
+    static ErasureCertificateView of(Erasure erasure, MetaState state, SealedSecrets secrets) {
         Erasure.Act confirmed =
                 erasure.confirmed()
                         .orElseThrow(

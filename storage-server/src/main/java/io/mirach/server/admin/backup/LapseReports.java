@@ -7,9 +7,9 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.EndedSchedules;
 import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.Lapse;
-import io.mirach.server.metadata.backup.Lapses;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,12 +22,12 @@ final class LapseReports {
 
     private final BackupPlan plan;
     private final Backups backups;
-    private final Lapses lapses;
+    private final EndedSchedules lapses;
 
     LapseReports(BackupPlan plan) {
         this.plan = plan;
         this.backups = plan.backups();
-        this.lapses = new Lapses(backups, plan.image());
+        this.lapses = new EndedSchedules(backups, plan.image());
     }
 
     boolean anyWaits() {

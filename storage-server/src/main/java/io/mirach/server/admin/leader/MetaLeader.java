@@ -19,7 +19,7 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.MetaGroup;
-import io.mirach.server.cluster.Secrets;
+import io.mirach.server.cluster.SealedSecrets;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.LoneReplicas;
 import io.mirach.server.cluster.observation.NodeObservations;
@@ -173,7 +173,7 @@ public final class MetaLeader {
                                                 "mirach cluster enable-tls; see docs/upgrade.md"));
     }
 
-    public Secrets secrets() {
+    public SealedSecrets secrets() {
         return meta.secrets();
     }
 

@@ -13,12 +13,13 @@ public record EncryptionAdmin(MetaLeader leader, BlockQueries blockQueries) {
     }
 
     private EncryptionView of(Volume volume) {
-        return new EncryptionView(LuksHeader.find(volume.sizeBytes(), at -> piece(volume, at)));
+        return new EncryptionView(
+                VolumeLuksHeader.find(volume.sizeBytes(), at -> piece(volume, at)));
     }
 
     private ByteBuffer piece(Volume volume, long offsetBytes) {
         return MetaLeader.join(
-                blockQueries.peek(volume, offsetBytes, LuksHeader.PIECE_BYTES),
+                blockQueries.peek(volume, offsetBytes, VolumeLuksHeader.PIECE_BYTES),
                 MetaLeader.SURVEY_TIMEOUT_MS);
     }
 }

@@ -195,7 +195,7 @@ public sealed interface BackupChange {
 
         @Override
         public long applyTo(Edit edit) {
-            Lapses.end(edit, this);
+            EndedSchedules.end(edit, this);
             return 0;
         }
     }

@@ -49,12 +49,12 @@ public final class FollowerChanges {
             // In the followed store, only a promotion may begin a chain.
             edit.backups().chainsOf(volume).stream()
                     .filter(chain -> !chain.store().equals(order.store()))
-                    .forEach(chain -> Lapses.note(edit, chain));
+                    .forEach(chain -> EndedSchedules.note(edit, chain));
             edit.backups()
                     .lapse(volume, order.store())
                     .ifPresent(lapse -> edit.set(edit.backups().without(lapse)));
             edit.backups().chainsOf(volume).forEach(chain -> ScheduleChanges.end(edit, chain.id()));
-            Lapses.inherit(edit, edit.volume(volume));
+            EndedSchedules.inherit(edit, edit.volume(volume));
         }
         return id;
     }

@@ -114,13 +114,13 @@ public final class Holds {
         Optional<Volume> now = edit.image().volumes().find(id).filter(Volume::exists);
         if (now.isEmpty()) {
             DeletedVolumes.mark(edit, was);
-            edit.backups().chainsOf(id).forEach(chain -> Lapses.note(edit, chain));
+            edit.backups().chainsOf(id).forEach(chain -> EndedSchedules.note(edit, chain));
             edit.backups().chainsOf(id).forEach(chain -> ScheduleChanges.end(edit, chain.id()));
             return;
         }
         Volume volume = now.get();
         if (!volume.name().equals(was.name())) {
-            Lapses.inherit(edit, volume);
+            EndedSchedules.inherit(edit, volume);
         }
         // Only the recovery of a placement group opens a volume anew.
         boolean recovered =

@@ -172,7 +172,7 @@ final class KeyChanges {
         Set<String> names =
                 keys.stream().map(WrappingKey::name).collect(Collectors.toCollection(TreeSet::new));
         names.addAll(masterKeys);
-        order.volume().ifPresent(volume -> Lapses.forget(edit, volume));
+        order.volume().ifPresent(volume -> EndedSchedules.forget(edit, volume));
         List<Erasure.Erased> chains = new ArrayList<>();
         for (Chain chain : all.chains().values()) {
             if (names.contains(chain.terms().key())) {
@@ -183,7 +183,7 @@ final class KeyChanges {
                                 all.store(chain.store()).address(),
                                 chain.terms().key(),
                                 chain.kept().size()));
-                Lapses.forget(edit, chain.volume());
+                EndedSchedules.forget(edit, chain.volume());
                 edit.tries(() -> renewIfMoved(edit, chain, order));
                 ScheduleChanges.end(edit, chain.id());
                 edit.change(chain.id(), Chain.Draft::remove);

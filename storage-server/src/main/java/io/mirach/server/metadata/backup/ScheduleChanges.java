@@ -201,7 +201,7 @@ final class ScheduleChanges {
         if (edit.backups().scheduleOf(chain).filter(Schedule::demoted).isPresent()) {
             Holds.requireOpen(edit.backups(), edit.volume(edit.backups().chain(chain).volume()));
         }
-        Lapses.waive(edit, edit.backups().chain(chain));
+        EndedSchedules.waive(edit, edit.backups().chain(chain));
         end(edit, chain);
     }
 

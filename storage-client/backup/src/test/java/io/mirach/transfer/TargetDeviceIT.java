@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** On a loop device, which only root can have. */
-class BlockDeviceIT {
+class TargetDeviceIT {
     private static final int DEVICE_BYTES = 4 << 20;
 
     @TempDir Path folder;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class BudgetTest {
+class BufferBudgetTest {
     private final MemoryStore store = new MemoryStore();
     private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
     private final List<Thread> threads = new ArrayList<>();
@@ -99,13 +99,13 @@ class BudgetTest {
 
     @Test
     void waitingJobsAreServedInOrder() throws InterruptedException {
-        Budget budget = new Budget(1);
+        BufferBudget budget = new BufferBudget(1);
         List<Integer> served = new CopyOnWriteArrayList<>();
-        Budget.Lease first = budget.take(store, 0);
+        BufferBudget.Lease first = budget.take(store, 0);
         for (int job : List.of(1, 2, 3)) {
             start(
                     () -> {
-                        Budget.Lease lease = budget.take(store, job);
+                        BufferBudget.Lease lease = budget.take(store, job);
                         try (lease) {
                             return served.add(job);
                         }

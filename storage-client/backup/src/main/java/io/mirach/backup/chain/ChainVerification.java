@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /** Reads backups to find damage, at the rate of restores. A store that fails is no damage. */
-public final class Verification {
+public final class ChainVerification {
     private static final int DAYS = 30;
 
     /**
@@ -41,7 +41,7 @@ public final class Verification {
     private final Pace.Share memory;
     private final Meter meter;
 
-    public Verification(StoredChain chain, Pace pace, Meter meter) {
+    public ChainVerification(StoredChain chain, Pace pace, Meter meter) {
         this.chain = chain;
         this.pace = pace;
         this.memory = pace.share(chain.store);
@@ -54,7 +54,7 @@ public final class Verification {
         if (manifest == null) {
             return new Damage(Set.of(number), Set.of());
         }
-        Progress progress = new Progress(meter);
+        MeteredBytes progress = new MeteredBytes(meter);
         progress.expect(
                 manifest.regions().stream().map(Region::pieces).mapToLong(Rewrites::bytesOf).sum());
         Set<PieceId> bad = new HashSet<>();
@@ -141,7 +141,7 @@ public final class Verification {
     }
 
     private Check reading(Predicate<String> parts) {
-        Progress progress = new Progress(meter);
+        MeteredBytes progress = new MeteredBytes(meter);
         return (backup, region, piece) -> {
             for (int i = 0; i < piece.parts(); i++) {
                 int index = i;
@@ -162,7 +162,7 @@ public final class Verification {
         return StoredChain.ifSound(() -> memory.withPart(part));
     }
 
-    private void count(Ranges read, Progress progress) {
+    private void count(Ranges read, MeteredBytes progress) {
         pace.restore.take(read.dataBytes());
         progress.advance(read.dataBytes());
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The volume that {@code map} connects: one that exists, or a snapshot's clone that it creates. */
-sealed interface Source {
+sealed interface MapSource {
     String volume();
 
     Optional<VolumeView> existing();
@@ -21,7 +21,7 @@ sealed interface Source {
     /** Removes what {@link #open} has created, unless it is mapped. */
     default void undo(RuntimeException failure) {}
 
-    record Existing(VolumeView open) implements Source {
+    record Existing(VolumeView open) implements MapSource {
         @Override
         public String volume() {
             return open.name();
@@ -41,7 +41,7 @@ sealed interface Source {
     /**
      * @param leftover whether an unmapped clone has to go first, since it may have been written to
      */
-    record NewClone(SnapshotClone of, String volume, boolean leftover) implements Source {
+    record NewClone(SnapshotClone of, String volume, boolean leftover) implements MapSource {
         @Override
         public Optional<VolumeView> existing() {
             return Optional.empty();

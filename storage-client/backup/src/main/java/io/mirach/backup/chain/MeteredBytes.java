@@ -1,12 +1,12 @@
 package io.mirach.backup.chain;
 
 /** Counts for a meter. Confined to a job's thread. */
-final class Progress {
+final class MeteredBytes {
     private final Meter meter;
     private long doneBytes;
     private long totalBytes;
 
-    Progress(Meter meter) {
+    MeteredBytes(Meter meter) {
         this.meter = meter;
     }
 

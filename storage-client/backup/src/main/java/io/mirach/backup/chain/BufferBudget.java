@@ -10,7 +10,7 @@ import java.util.Optional;
  * more it must leave free, so one that stalls cannot stop the others. Otherwise requests are served
  * in the order of their arrival. Thread-safe.
  */
-final class Budget {
+final class BufferBudget {
     /** The right to one buffer, until it is closed. */
     final class Lease implements AutoCloseable {
         private final ObjectStore store;
@@ -32,7 +32,7 @@ final class Budget {
     // At most one for each thread of a job.
     private final List<Lease> waiting = new ArrayList<>();
 
-    Budget(int capacity) {
+    BufferBudget(int capacity) {
         this.capacity = capacity;
     }
 

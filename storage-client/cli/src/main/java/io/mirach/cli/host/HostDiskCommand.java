@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Parameters;
 
 /** A command that changes a volume's host order, and this host's disk with it. */
-abstract class DiskCommand extends ChangeCommand {
+abstract class HostDiskCommand extends ChangeCommand {
     // Two announcements of a gateway.
     private static final Duration NEWS_OF_PATHS = Duration.ofSeconds(6);
 
@@ -40,7 +40,7 @@ abstract class DiskCommand extends ChangeCommand {
     final NvmeHost kernel;
     final KeptDisks kept;
 
-    DiskCommand(Machine machine) {
+    HostDiskCommand(Machine machine) {
         this.machine = machine;
         this.kernel = new NvmeHost(machine);
         this.kept = new KeptDisks(machine);
@@ -74,10 +74,10 @@ abstract class DiskCommand extends ChangeCommand {
                         });
     }
 
-    final Source source(AdminClient client, String host) {
+    final MapSource source(AdminClient client, String host) {
         return snapshotClone(client, host)
                 .map(SnapshotClone::source)
-                .orElseGet(() -> new Source.Existing(client.volume(name)));
+                .orElseGet(() -> new MapSource.Existing(client.volume(name)));
     }
 
     /** The calls for a volume. */
@@ -142,7 +142,7 @@ abstract class DiskCommand extends ChangeCommand {
         Supplier<Boolean> connected =
                 () ->
                         orderOf(client.volume(order.volume()), order.host())
-                                .filter(DiskCommand::isConnected)
+                                .filter(HostDiskCommand::isConnected)
                                 .isPresent();
         if (isConnected(order)
                 && kernel.controllers(order.subsystem()).isEmpty()

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** How a worker creates, opens and rewraps the keys of its cluster's chains. */
-record DataKeys(ObjectStore store, KeyWrapper wrapper) {
+record WorkerKeys(ObjectStore store, KeyWrapper wrapper) {
     private static final int KEY_BYTES = 32;
     private static final SecureRandom RANDOM = new SecureRandom();
 

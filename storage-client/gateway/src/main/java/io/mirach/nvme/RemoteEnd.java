@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param plain whether it came to an address for other hosts; else only root may connect
  * @param proven the version of its order's secrets with which it has authenticated
  */
-record Peer(
+record RemoteEnd(
         InetSocketAddress remote, InetSocketAddress local, boolean plain, Optional<Long> proven) {
 
     boolean isAdmittedBy(HostOrder order) {

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * LUKS1 and LUKS2 and QEMU's of qcow2. A guest may have written anything there, so only words of a
  * known form are passed on.
  */
-final class LuksHeader {
+final class VolumeLuksHeader {
     /**
      * So much is looked at in one place. It lies in one extent, and is four usual LUKS2 headers.
      */
@@ -43,7 +43,7 @@ final class LuksHeader {
     private static final Pattern ID =
             Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
-    private LuksHeader() {}
+    private VolumeLuksHeader() {}
 
     /**
      * @param pieces gives the {@link #PIECE_BYTES} at a multiple of that, within the volume

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class DataKeysTest {
+class WorkerKeysTest {
     private static final UUID CHAIN = new UUID(1, 1);
     private static final UUID NEXT = new UUID(2, 2);
     private KeyFiles files;
-    private DataKeys keys;
+    private WorkerKeys keys;
     private String key;
     private WrappedChainKey first;
 
@@ -34,7 +34,7 @@ class DataKeysTest {
     void rotateAfterTheFirstKey(@TempDir Path keyFolder, @TempDir Path storeFolder) {
         files = new KeyFiles(keyFolder);
         key = files.create();
-        keys = new DataKeys(new DirectoryStore(storeFolder), files);
+        keys = new WorkerKeys(new DirectoryStore(storeFolder), files);
         StoreIdentity.probe(keys.store(), "paris", storeFolder.toString());
         first =
                 new WrappedChainKey(
@@ -77,12 +77,12 @@ class DataKeysTest {
 
     @Test
     void aWorkerWithAnOutdatedFileWrapsNothing() throws IOException {
-        Optional<WrappedKey> sample = Optional.of(files.wrap(key, DataKeys.random()));
+        Optional<WrappedKey> sample = Optional.of(files.wrap(key, WorkerKeys.random()));
         keepLine(0);
         fails(
                 ErrorCode.NO_SUCH_KEY,
                 "lacks a version",
-                () -> keys.wrap(key, sample, DataKeys.random()));
+                () -> keys.wrap(key, sample, WorkerKeys.random()));
     }
 
     @Test

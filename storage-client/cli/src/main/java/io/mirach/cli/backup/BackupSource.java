@@ -17,23 +17,23 @@ import java.util.stream.Collectors;
  * @param store its name or address
  * @param name of a volume, or a chain's id
  */
-record Source(Optional<String> store, String name) {
+record BackupSource(Optional<String> store, String name) {
     static final String LABEL = "[STORE/]VOLUME";
     static final String HELP = "A volume's name, or a chain's id.";
 
-    static Source parse(String text) {
+    static BackupSource parse(String text) {
         int slash = text.lastIndexOf('/');
-        return new Source(
+        return new BackupSource(
                 slash < 0 ? Optional.empty() : Optional.of(text.substring(0, slash)),
                 Arguments.name(text.substring(slash + 1)));
     }
 
-    Source from(Optional<String> other) {
+    BackupSource from(Optional<String> other) {
         Arguments.require(
                 store.isEmpty() || other.isEmpty(),
                 "the store is named twice",
                 "name the volume alone: " + name);
-        return new Source(store.or(() -> other), name);
+        return new BackupSource(store.or(() -> other), name);
     }
 
     boolean means(ChainView chain) {
@@ -69,7 +69,7 @@ record Source(Optional<String> store, String name) {
     /** At least one. */
     List<ChainView> scheduled(List<ChainView> all) {
         List<ChainView> chains =
-                all.stream().filter(this::means).filter(Source::hasSchedule).toList();
+                all.stream().filter(this::means).filter(BackupSource::hasSchedule).toList();
         if (chains.isEmpty()) {
             throw new MirachException(
                             ErrorCode.NO_SUCH_BACKUP, this + " has no schedule of backups")
@@ -81,7 +81,9 @@ record Source(Optional<String> store, String name) {
     /** The scheduled chains. Without any, the ended ones: the cluster may miss their schedule. */
     List<ChainView> toTurnOff(List<ChainView> all) {
         List<ChainView> own = all.stream().filter(this::means).toList();
-        return own.isEmpty() || own.stream().anyMatch(Source::hasSchedule) ? scheduled(all) : own;
+        return own.isEmpty() || own.stream().anyMatch(BackupSource::hasSchedule)
+                ? scheduled(all)
+                : own;
     }
 
     /** The only chain, or the only preferred one. */

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * Continues the schedules that have ended as a side effect: of a deletion, a failback, or the
  * replacement of a volume by its restored copy. The schedules of policies need none of this. Pure.
  */
-public final class Lapses {
+public final class EndedSchedules {
     /** Lapses in one log entry, which bounds the time that it takes. */
     private static final int MAX_PER_ENTRY = 100;
 
@@ -23,7 +23,7 @@ public final class Lapses {
     private final ClusterImage image;
     private final Coverage coverage;
 
-    public Lapses(Backups backups, ClusterImage image) {
+    public EndedSchedules(Backups backups, ClusterImage image) {
         this.backups = backups;
         this.image = image;
         this.coverage = new Coverage(backups);
@@ -185,7 +185,7 @@ public final class Lapses {
     static void end(Edit edit, BackupChange.EndLapses order) {
         for (String key : order.lapses()) {
             Lapse lapse = edit.backups().lapses().get(key);
-            Lapses now = new Lapses(edit.backups(), edit.image());
+            EndedSchedules now = new EndedSchedules(edit.backups(), edit.image());
             if (lapse == null || !now.isDue(lapse)) {
                 continue;
             }

@@ -38,13 +38,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster has just reached level 7, and has its first sealing key. */
-class SecretsTest {
+class SealedSecretsTest {
     private static final String HOST = "nqn.2026-01.com.example:host";
     private static final VolumeId DB = new VolumeId(1);
 
     private final SealingKey key = SealingKey.random();
     private MetaState state = MetaFixtures.secured(ClusterLevel.SAFE_DEFAULTS, true);
-    private Secrets secrets;
+    private SealedSecrets secrets;
 
     @BeforeEach
     void shareKey(@TempDir Path folder) {
@@ -53,7 +53,7 @@ class SecretsTest {
         String digest = Sha256.ofKey(own);
         log(new TrustCommand.AddToken(digest, Grant.ofNode("node-1"), 0));
         log(new SealCommand.ShareKey(key.id(), Map.of(digest, key.copyFor(own))));
-        secrets = new Secrets(keyring, () -> state);
+        secrets = new SealedSecrets(keyring, () -> state);
     }
 
     private void log(MetaCommand command) {
@@ -112,7 +112,7 @@ class SecretsTest {
 
         sealAll();
 
-        assertThat(new Secrets(Keyring.NONE, () -> state).withOpenAlerts().alerts())
+        assertThat(new SealedSecrets(Keyring.NONE, () -> state).withOpenAlerts().alerts())
                 .containsKey("mail");
     }
 }

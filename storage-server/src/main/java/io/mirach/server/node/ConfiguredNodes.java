@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * nodes have new addresses, the map that each has kept leads to none of them. Confined to its
  * thread, on which it blocks.
  */
-final class Neighbours {
-    private static final Logger LOG = LoggerFactory.getLogger(Neighbours.class);
+final class ConfiguredNodes {
+    private static final Logger LOG = LoggerFactory.getLogger(ConfiguredNodes.class);
     private static final Duration PAUSE = Duration.ofSeconds(2);
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -38,7 +38,7 @@ final class Neighbours {
      * @param alone whether no meta leader answers
      * @param found called when nodes have said where they are
      */
-    Neighbours(
+    ConfiguredNodes(
             List<HttpEndpoint> endpoints,
             Credentials credentials,
             UUID clusterId,

@@ -13,7 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /** A disk, a partition or a logical volume that is written over. */
-final class BlockDevice implements ExportTarget {
+final class TargetDevice implements ExportTarget {
     private static final int STEP_BYTES = 1 << 20;
 
     private final Path path;
@@ -22,7 +22,7 @@ final class BlockDevice implements ExportTarget {
     private final PrintWriter err;
     private boolean partial;
 
-    private BlockDevice(Path path, FileChannel device, PrintWriter err) throws IOException {
+    private TargetDevice(Path path, FileChannel device, PrintWriter err) throws IOException {
         this.path = path;
         this.device = device;
         this.err = err;
@@ -38,7 +38,7 @@ final class BlockDevice implements ExportTarget {
      *
      * @param err is told if the device is left with a part of an export
      */
-    static BlockDevice open(Path path, boolean force, PrintWriter err) throws IOException {
+    static TargetDevice open(Path path, boolean force, PrintWriter err) throws IOException {
         if (!force) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
@@ -51,7 +51,7 @@ final class BlockDevice implements ExportTarget {
         }
         FileChannel opened =
                 FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
-        return new BlockDevice(path, opened, err);
+        return new TargetDevice(path, opened, err);
     }
 
     @Override

@@ -2,24 +2,24 @@ package io.mirach.raft.ratis.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.raft.ratis.peer.History.Span;
+import io.mirach.raft.ratis.peer.TermHistory.Span;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class HistoryTest {
+class TermHistoryTest {
     private static final Span COMMON = new Span(1, 0, 10, 7);
 
-    private static History follower(long term, long committed, Span... spans) {
-        return new History(term, false, committed, List.of(spans));
+    private static TermHistory follower(long term, long committed, Span... spans) {
+        return new TermHistory(term, false, committed, List.of(spans));
     }
 
-    private static History leader(long term, long committed, Span... spans) {
-        return new History(term, true, committed, List.of(spans));
+    private static TermHistory leader(long term, long committed, Span... spans) {
+        return new TermHistory(term, true, committed, List.of(spans));
     }
 
     @Test
     void onlyEntriesThatWereNotCommittedMayBeOverwritten() {
-        History leader = leader(2, 10, COMMON, new Span(2, 11, 30, 8));
+        TermHistory leader = leader(2, 10, COMMON, new Span(2, 11, 30, 8));
         assertThat(leader.contradicts(follower(1, 10, new Span(1, 0, 20, 7)))).isFalse();
         assertThat(leader.contradicts(follower(1, 11, new Span(1, 0, 20, 7)))).isTrue();
     }
@@ -27,7 +27,7 @@ class HistoryTest {
     @Test
     void aDeposedLeaderMayLackWhatWasCommittedLater() {
         // Figure 8 of the Raft paper: entry 11 of term 2 is committed in term 4.
-        History deposed = leader(3, 10, COMMON, new Span(3, 11, 11, 9));
+        TermHistory deposed = leader(3, 10, COMMON, new Span(3, 11, 11, 9));
         assertThat(
                         deposed.contradicts(
                                 follower(
@@ -41,7 +41,7 @@ class HistoryTest {
 
     @Test
     void aTermHasOneLeaderWhoHasAllOfIt() {
-        History witness = follower(2, 20, COMMON, new Span(2, 11, 20, 8));
+        TermHistory witness = follower(2, 20, COMMON, new Span(2, 11, 20, 8));
         assertThat(witness.contradicts(leader(2, 900, new Span(2, 800, 900, 8)))).isFalse();
         assertThat(witness.contradicts(leader(2, 900, new Span(2, 800, 900, 9)))).isTrue();
         assertThat(witness.contradicts(leader(2, 11, COMMON, new Span(2, 11, 11, Span.UNKNOWN))))
@@ -50,7 +50,7 @@ class HistoryTest {
 
     @Test
     void aLeaderHasAlsoThoseEntriesOfItsTermThatAreNotCommitted() {
-        History idle = leader(2, 11, COMMON, new Span(2, 11, 11, Span.UNKNOWN));
+        TermHistory idle = leader(2, 11, COMMON, new Span(2, 11, 11, Span.UNKNOWN));
         assertThat(idle.contradicts(follower(2, 10, COMMON, new Span(2, 11, 12, 8)))).isTrue();
         assertThat(idle.contradicts(follower(2, 10, COMMON, new Span(2, 11, 11, Span.UNKNOWN))))
                 .isFalse();

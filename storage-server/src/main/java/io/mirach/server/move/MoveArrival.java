@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
  * The target's part of a move: rounds of copying, the comparisons, and the cutover. Confined to its
  * job's thread.
  */
-final class Arrival implements MoveJob.Work {
+final class MoveArrival implements MoveJob.Work {
     private static final int PAGE_BLOCKS = 128;
     private static final int PAGES_AHEAD = 4;
     // A round of at most so much is short enough for a cutover. Above a 32nd of it, only if rounds
@@ -54,7 +54,7 @@ final class Arrival implements MoveJob.Work {
     private long comparedNanos;
     private long lastRoundBytes = Long.MAX_VALUE / 4;
 
-    Arrival(MoveJob job, GroupOrders groups, PeerRoom peers, CopyPace.Limit limit) {
+    MoveArrival(MoveJob job, GroupOrders groups, PeerRoom peers, CopyPace.Limit limit) {
         this.job = job;
         this.peers = peers;
         this.pace = new CopyPace(limit);

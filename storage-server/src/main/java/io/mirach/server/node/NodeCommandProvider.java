@@ -5,7 +5,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 
 /** Adds {@code mirach node start} and {@code migrate}. */
-public final class NodeCommands implements CommandProvider {
+public final class NodeCommandProvider implements CommandProvider {
     @Command(
             name = "node",
             subcommands = {NodeStartCommand.class, NodeMigrateCommand.class})

@@ -18,11 +18,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.BytesValue;
  * @param committed the newest index that it knows to be committed
  * @param spans in order; there may be gaps
  */
-public record History(long term, boolean leads, long committed, List<Span> spans) {
+public record TermHistory(long term, boolean leads, long committed, List<Span> spans) {
     private static final int HEAD_BYTES = 2 * Long.BYTES + 1;
     private static final int SPAN_BYTES = 4 * Long.BYTES;
 
-    public History {
+    public TermHistory {
         spans = List.copyOf(spans);
     }
 
@@ -38,18 +38,18 @@ public record History(long term, boolean leads, long committed, List<Span> spans
     /** The histories of one host's replicas. Thread-safe. */
     public interface Source {
         /** Blocks. Fails if the group is not served here. */
-        History of(UUID group) throws IOException;
+        TermHistory of(UUID group) throws IOException;
 
         /** A candidate here has compared its history with a voter's. */
-        void compared(UUID group, UUID voter, History voters, boolean contradicts);
+        void compared(UUID group, UUID voter, TermHistory voters, boolean contradicts);
     }
 
     /** Whether both cannot be true. A leader's history must be the one that was taken later. */
-    public boolean contradicts(History other) {
+    public boolean contradicts(TermHistory other) {
         return overrules(other) || other.overrules(this);
     }
 
-    private boolean overrules(History other) {
+    private boolean overrules(TermHistory other) {
         long needed = Math.max(other.committed, other.lastOf(term));
         if (isCompleteFor(other) && spans.stream().allMatch(span -> span.last < needed)) {
             return true;
@@ -86,12 +86,12 @@ public record History(long term, boolean leads, long committed, List<Span> spans
     }
 
     /** A leader has all of its own term, and all that was committed before (Raft, section 5.4). */
-    private boolean isCompleteFor(History other) {
+    private boolean isCompleteFor(TermHistory other) {
         return leads && term >= other.term;
     }
 
     /** Up to this index, entries must agree with what the other has committed. */
-    private long bindingFor(History other) {
+    private long bindingFor(TermHistory other) {
         return isCompleteFor(other) ? Long.MAX_VALUE : committed;
     }
 
@@ -104,7 +104,7 @@ public record History(long term, boolean leads, long committed, List<Span> spans
         return BytesValue.of(ByteString.copyFrom(out.flip()));
     }
 
-    static History decode(byte[] body) throws IOException {
+    static TermHistory decode(byte[] body) throws IOException {
         ByteBuffer in = BytesValue.parseFrom(body).getValue().asReadOnlyByteBuffer();
         if (in.remaining() % SPAN_BYTES != HEAD_BYTES) {
             throw new ProtocolException("a history of " + in.remaining() + " bytes");
@@ -116,6 +116,6 @@ public record History(long term, boolean leads, long committed, List<Span> spans
         while (in.hasRemaining()) {
             spans.add(new Span(in.getLong(), in.getLong(), in.getLong(), in.getLong()));
         }
-        return new History(term, leads, committed, spans);
+        return new TermHistory(term, leads, committed, spans);
     }
 }

@@ -23,12 +23,12 @@ import org.pcollections.PMap;
 
 /** Seals and opens the meta group's secrets on this node. Thread-safe; never blocks. */
 @NullMarked
-public final class Secrets {
+public final class SealedSecrets {
     private final Keyring keyring;
     private final Supplier<MetaState> state;
     private volatile Optional<SealingKey> opened = Optional.empty();
 
-    Secrets(Keyring keyring, Supplier<MetaState> state) {
+    SealedSecrets(Keyring keyring, Supplier<MetaState> state) {
         this.keyring = keyring;
         this.state = state;
     }

@@ -9,15 +9,15 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Headers that QEMU writes are in {@code LuksCases}. */
-class LuksHeaderTest {
+class VolumeLuksHeaderTest {
     private static final String ID = "fb727ada-b0cd-43e9-82a9-1459f55127a7";
     private static final int SIZE = 1 << 20;
 
     private final ByteBuffer volume = ByteBuffer.allocate(SIZE);
 
     private Optional<EncryptionView.Luks> found() {
-        return LuksHeader.find(
-                SIZE, at -> volume.slice(Math.toIntExact(at), LuksHeader.PIECE_BYTES));
+        return VolumeLuksHeader.find(
+                SIZE, at -> volume.slice(Math.toIntExact(at), VolumeLuksHeader.PIECE_BYTES));
     }
 
     private void put(int at, String text) {
