@@ -100,7 +100,7 @@ class BackupHealthTest {
                         List.of(),
                         Optional.empty(),
                         Optional.empty(),
-                        List.of(),
+                        has.contains(Fault.DAMAGED) ? List.of(3L) : List.of(),
                         Optional.empty(),
                         Optional.empty()));
     }
