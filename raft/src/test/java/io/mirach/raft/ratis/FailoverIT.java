@@ -39,7 +39,6 @@ import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.util.SizeInBytes;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,7 +94,6 @@ class FailoverIT {
     }
 
     @Test
-    @Tag("quick")
     void anotherServesWhatWasAcknowledgedWhenTheLeaderStops() {
         try (TestCluster cluster = three()) {
             UUID group = cluster.createGroup();
@@ -120,7 +118,6 @@ class FailoverIT {
     }
 
     @Test
-    @Tag("quick")
     void restartOfAllKeepsWhatWasAcknowledged() {
         try (TestCluster cluster = three()) {
             UUID group = cluster.createGroup();

@@ -9,11 +9,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a person is asked and shown, and a script is not. */
+@Tag("slow")
 class AtATerminalTest extends CliOnFakeServer {
     private static final String TOKEN =
             new JoinCode("node", "ab".repeat(32), Map.of("127.0.0.1:1", "cd".repeat(32))).text();

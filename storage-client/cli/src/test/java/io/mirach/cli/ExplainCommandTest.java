@@ -21,8 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class ExplainCommandTest extends CliOnFakeServer {
     private static final String METRICS = "GET /metrics";
     private static final String NOTHING_YET = stages(0, 0, 0, 0, 0);

@@ -21,8 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class ReadCommandsTest extends CliOnFakeServer {
     private static final UUID ID = UUID.fromString("6f5c0a3e-0000-4000-8000-000000000001");
     private static final NodeSummary NODE_1 = node("node-1", NodeSummary.State.UP, 300);

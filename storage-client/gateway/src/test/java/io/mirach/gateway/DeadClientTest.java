@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A hypervisor dies with writes on their way, and its guest starts anew at the same gateway. */
+@Tag("slow")
 class DeadClientTest {
     private static final int MORE_THAN_IN_FLIGHT = 1100;
     private static final int MORE_THAN_LENT_BYTES = 32 << 20;

@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Who is admitted, and what discovery shows. NvmeAuthentication checks the arithmetic against
  * Linux.
  */
+@Tag("slow")
 class AuthenticationTest {
     private static final String PLAIN = "nvme+plain://127.0.0.1:0";
     private static final HostOrder OPEN = OneSubsystem.order(READ_WRITE, "127.0.0.1");

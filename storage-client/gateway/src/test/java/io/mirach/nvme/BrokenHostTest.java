@@ -9,11 +9,13 @@ import io.mirach.model.Attachment;
 import io.mirach.testing.SparseVolume;
 import java.time.Duration;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A host that breaks a rule loses its connection, writes nothing, and keeps no memory. */
+@Tag("slow")
 class BrokenHostTest {
     private static OneSubsystem impatient() {
         return new OneSubsystem(

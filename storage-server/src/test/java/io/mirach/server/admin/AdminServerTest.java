@@ -47,9 +47,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What an uninitialised node answers, and how bad requests end. */
+@Tag("slow")
 class AdminServerTest {
     private static final NodeView VIEW =
             new NodeView(

@@ -29,12 +29,14 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Real servers on loopback. Names are resolved by a fake, which connects nowhere else. */
+@Tag("slow")
 class NetworkCourierTest {
     private static final String SECRET_HOST = "secret-host.test";
     private static final ServerKey KEY = ServerKey.of("localhost");

@@ -27,9 +27,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One worker cannot keep up with a policy for 1,000 volumes, of which some never succeed. */
+@Tag("slow")
 class ManyBackupsTest {
     private static final int VOLUMES = 1000;
     private static final int UNSEALED = 5;

@@ -37,10 +37,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Turns and limits of copies between real stores. Raft is played by the test. */
+@Tag("slow")
 class BackfillsTest {
     private static final int BYTES = 4 * Commands.EXTENT_BYTES;
     private static final UUID GROUP = Replica.GROUP;

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Random writes, discards, seals, copies, crashes and replays against an array in memory. The seed
  * is the test's parameter; run one again with {@code -Dmirach.seed=N}.
  */
+@Tag("slow")
 class ChunkStateMachineModelTest {
     private static final int OPERATIONS = 1200;
 

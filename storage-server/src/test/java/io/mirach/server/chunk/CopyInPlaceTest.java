@@ -26,10 +26,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a copy in place costs, and what it refuses. {@link CopyModelTest} has the interleavings. */
+@Tag("slow")
 class CopyInPlaceTest {
     private static final int EXTENT_BYTES = Commands.EXTENT_BYTES;
     private static final int PAGE_BYTES = 1 << 20;

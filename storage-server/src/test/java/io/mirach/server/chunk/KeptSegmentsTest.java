@@ -25,10 +25,12 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Blocks that the store has only where the log has them. */
+@Tag("slow")
 class KeptSegmentsTest {
     private static final int EXTENT = Commands.EXTENT_BYTES;
     private static final int EXTENTS = (int) (Commands.SIZE_BYTES / EXTENT);

@@ -48,11 +48,13 @@ import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
+@Tag("slow")
 class LayerReaperTest {
     private static final ChunkReply OK = ChunkReply.of(ErrorCode.OK);
     private static final ChunkReply CONFLICT = ChunkReply.of(ErrorCode.CONFLICT);

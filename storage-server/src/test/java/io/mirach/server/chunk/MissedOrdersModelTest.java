@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -47,6 +48,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and snapshots, those that it knew as they were, and in none of them a block of a state that was
  * given up.
  */
+@Tag("slow")
 class MissedOrdersModelTest {
     private static final PlacementGroupId PG = new PlacementGroupId(1);
     private static final Epoch EPOCH = new Epoch(5);

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A volume that grows and shrinks between writes, discards and snapshots, against a map in memory,
  * while copies of all orders so far come late. What was cut off stays gone, and snapshots stay.
  */
+@Tag("slow")
 class ResizeModelTest {
     private static final int MAX_BLOCKS = 80 * Commands.BLOCKS_PER_EXTENT;
     private static final int STEPS = 400;

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * it stays so. After a rollback the guest goes on from the snapshot's end, and nothing of what it
  * wrote in between is seen again.
  */
+@Tag("slow")
 class SnapshotModelTest {
     private static final VolumeId VOLUME = new VolumeId(1);
     private static final int GATEWAYS = 3;

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * prefix of the journal, with all that was acknowledged when they were ordered, and stay so; and
  * there are all of them or none.
  */
+@Tag("slow")
 class SnapshotSetModelTest {
     private static final int VOLUMES = 3;
     private static final int JOURNAL_SLOTS = 4;

@@ -58,6 +58,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -67,6 +68,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * group stop listening at moments of their own, also amid a change. Then the meta group is
  * recovered, takes stock, and tells both groups of all volumes anew.
  */
+@Tag("slow")
 class StocktakingModelTest {
     private static final List<PlacementGroupId> GROUPS =
             List.of(new PlacementGroupId(1), new PlacementGroupId(2));

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Whatever happens: who was told that it is attached is alone but for those it may stand beside,
  * and one whose end was confirmed is admitted nowhere, ever again.
  */
+@Tag("slow")
 class AttachmentModelTest {
     private static final VolumeId VOLUME = new VolumeId(1);
     private static final int GROUPS = 3;

@@ -24,10 +24,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What is kept up change by change is what follows from the whole map. */
+@Tag("slow")
 class MapRecordsModelTest {
     private final BusyMap map = new BusyMap(MetaFixtures.after(MetaFixtures.form()));
     private final Map<String, byte[]> stored =

@@ -15,10 +15,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A replica that lags across raises reaches the state of those that applied each entry at once. */
+@Tag("slow")
 class ReplayTest {
     private static final int CHANGES_PER_LEVEL = 60;
 

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * leader. Names are few, and used again and again. The model knows no names: each life of a project
  * is an owner with a number of its own.
  */
+@Tag("slow")
 class TenantsModelTest {
     private static final int STEPS = 2500;
     private static final List<String> PROJECTS = List.of("red", "blue", "green");

@@ -34,6 +34,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * spoil, at random and at most one of them at a time, while steps are taken late, twice, or not at
  * all, on sights that are old.
  */
+@Tag("slow")
 class PlacementModelTest {
     private static final int ROUNDS = 400;
 

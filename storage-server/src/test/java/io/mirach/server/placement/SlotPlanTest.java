@@ -29,9 +29,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The real plans and map. Slots move at once, and all slots of a volume hold the same. */
+@Tag("slow")
 class SlotPlanTest {
     private static final long TIB = 1L << 40;
 

@@ -23,11 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A client tells the meta leader that it still uses what it has attached. */
 @Timeout(90)
+@Tag("slow")
 class AttachmentRenewalTest {
     private FakeCluster cluster;
     private MirachClient client;

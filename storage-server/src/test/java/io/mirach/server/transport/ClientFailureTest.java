@@ -47,9 +47,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a real client does when leaders change, nodes die, and bytes are damaged. */
+@Tag("slow")
 class ClientFailureTest extends ClientOnFakeCluster {
     private static final PlacementGroupId FIRST_PG = new PlacementGroupId(1);
 

@@ -22,9 +22,11 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A zeroing of any length runs in steps, each of which is like one request. */
+@Tag("slow")
 class LongZeroingTest extends ClientOnFakeCluster {
     private static final int MIB = 1 << 20;
     private static final int EXTENTS_PER_STEP = 64;

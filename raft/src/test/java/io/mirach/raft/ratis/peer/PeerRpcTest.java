@@ -41,10 +41,12 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two hosts' connections, and strangers. Votes stand for all requests. */
+@Tag("slow")
 class PeerRpcTest {
     private static final int MAX_BYTES = 1 << 20;
 

@@ -24,12 +24,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Holds the writer, the reader and the reader in Python to format 1. The sample never changes. */
+@Tag("slow")
 class BackupFormatTest {
     private static final Path SAMPLE =
             Path.of("src/test/resources/backup-format-1").toAbsolutePath();

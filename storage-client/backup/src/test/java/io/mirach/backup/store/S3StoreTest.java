@@ -23,9 +23,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Answers that the real servers of S3StoreIT do not give. */
+@Tag("slow")
 class S3StoreTest {
     private record Answer(int status, String body, int missingBytes) {}
 

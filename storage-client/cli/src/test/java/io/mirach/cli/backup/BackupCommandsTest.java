@@ -18,11 +18,13 @@ import io.mirach.model.backup.Problem;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class BackupCommandsTest extends CliOnFakeServer {
     private static final UUID ID = new UUID(1, 1);
     private static final String CHAINS = "/v1/backup-chains";

@@ -19,8 +19,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class NodeCommandsTest extends CliOnFakeServer {
     private static final LossView SAFE =
             new LossView("node-4", true, 0, List.of(new LossView.Group(1, 2, 2)));

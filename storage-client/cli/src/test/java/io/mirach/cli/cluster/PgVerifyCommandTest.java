@@ -14,8 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class PgVerifyCommandTest extends CliOnFakeServer {
     private static final UUID DIR = new UUID(1, 2);
     private static final String ORDER = "POST /v1/pgs/1/verify";

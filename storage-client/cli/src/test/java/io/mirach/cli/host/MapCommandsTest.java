@@ -22,8 +22,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class MapCommandsTest extends CliOnFakeHost {
     private static final String LINK = "/dev/disk/by-id/nvme-uuid." + NAMESPACE;
     private static final String KEPT = "/etc/mirach/disks/" + NAMESPACE + ".conf";

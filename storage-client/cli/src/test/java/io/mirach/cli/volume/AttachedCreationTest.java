@@ -12,10 +12,12 @@ import io.mirach.protocol.Json;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("slow")
 class AttachedCreationTest extends CliOnFakeServer {
     private static final String CREATE = "POST /v1/volumes";
     private static final String EXPORT = "POST /v1/volumes/vm1/export";

@@ -13,9 +13,11 @@ import io.mirach.cli.CliRun;
 import io.mirach.model.Attachment;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code mirach attach}, {@code detach} and {@code attachment evict}. */
+@Tag("slow")
 class AttachmentCommandsTest extends CliOnFakeServer {
     @Test
     void attachWaitsUntilItIsLiveAndPrintsTheUris() {

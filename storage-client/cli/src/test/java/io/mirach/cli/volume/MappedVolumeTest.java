@@ -24,11 +24,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands on the volume vm1, which a host shares through the gateways gw and gw2. */
+@Tag("slow")
 class MappedVolumeTest extends CliOnFakeServer {
     private static final String VM1 = "GET /v1/volumes/vm1";
     private static final List<String> URIS = List.of("nvme://127.0.0.1:4420");

@@ -11,8 +11,10 @@ import io.mirach.model.Snapshot;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class SnapshotCommandsTest extends CliOnFakeServer {
     private static SnapshotView monday(Snapshot.State state) {
         return monday(state, Protection.NONE, List.of());

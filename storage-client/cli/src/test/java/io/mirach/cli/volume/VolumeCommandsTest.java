@@ -17,9 +17,11 @@ import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands that create, change, show, copy and delete volumes. */
+@Tag("slow")
 class VolumeCommandsTest extends CliOnFakeServer {
     @Test
     void createSendsTheSizeInBytesAndWaitsUntilTheVolumeIsThere() {

@@ -25,8 +25,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class StallWatchTest {
     private static final ClusterImage ONE = ClusterMessagesTest.image(1);
     private static final PlacementGroupId GROUP = ONE.placementGroups().keySet().iterator().next();

@@ -26,9 +26,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How a request waits: at the leader, and at a node that has passed it on. */
+@Tag("slow")
 class WaitingTest {
     private static final InetAddress HOST = InetAddress.getLoopbackAddress();
     private static final Route ROUTE =

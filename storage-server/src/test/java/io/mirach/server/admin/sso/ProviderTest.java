@@ -31,9 +31,11 @@ import java.util.function.UnaryOperator;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which answers of a provider log a user in. */
+@Tag("slow")
 class ProviderTest {
     private static final String CONSOLE = "https://console.test/";
 

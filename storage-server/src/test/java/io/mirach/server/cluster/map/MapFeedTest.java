@@ -35,11 +35,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Followers of parts of the map, with all messages as they travel. */
+@Tag("slow")
 class MapFeedTest {
     private static final MapScope GW1 = MapScope.ofGateway("gw1", Set.of());
     private static final Duration LONG = Duration.ofMinutes(1);

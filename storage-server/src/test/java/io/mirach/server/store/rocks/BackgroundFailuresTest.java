@@ -32,12 +32,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A compaction meets a bad sector: that concerns its group alone. A failed write ends the store.
  */
+@Tag("slow")
 class BackgroundFailuresTest {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final UUID HURT = new UUID(1, 2);

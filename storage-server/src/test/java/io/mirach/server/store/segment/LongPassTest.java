@@ -14,10 +14,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What writers get while the disk's cleaner runs a pass of several rounds. */
+@Tag("slow")
 class LongPassTest {
     private static final int SEGMENTS = 640;
     // So an eighth of the group is 200 MiB, and the garbage 2240 MiB.
