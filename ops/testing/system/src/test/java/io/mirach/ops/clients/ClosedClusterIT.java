@@ -476,7 +476,7 @@ class ClosedClusterIT {
 
     private void aGuestInPlainTextHoldsUpTheClosingUnlessForced() {
         String uri = "nbd://" + HOST + ":10809/far";
-        asUser("cluster relax-auth");
+        asRoot(1, "cluster relax-auth");
         asUser("attach far --gateway hv");
         // A call without a token keeps the cluster open until the gateway has told of its guest.
         mirach("volume ls --endpoint " + HOST + ":7410")
