@@ -94,7 +94,8 @@
     <mirach.it.tags>quick</mirach.it.tags>
     <!-- The quick run skips what only other tests need: two downloads, and the class-data archive. -->
     <mirach.quick>true</mirach.quick>
-    <mirach.test.forks>3</mirach.test.forks>
+    <!-- Each JVM compiles the same code again. -->
+    <mirach.test.forks>2</mirach.test.forks>
     <mirach.it.forks>3</mirach.it.forks>
     <!-- Further flags of all test JVMs, which not every system takes. -->
     <mirach.system.jvm.args/>

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.openjdk.jmh.results.RunResult;
 
 /** Every benchmark that needs no cluster still runs, and still measures the right bytes. */
+@Tag("slow")
 class BenchmarksTest {
     private static final List<Class<?>> EXPECTED =
             List.of(

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** The command against an NBD server in this JVM, and its options. */
+@Tag("slow")
 class BenchCommandTest {
     private static final String NOWHERE = "nbd://127.0.0.1:1/disk";
 
@@ -115,7 +116,6 @@ class BenchCommandTest {
     }
 
     @Test
-    @Tag("slow")
     void theLimitsComeWithTheFiguresForPeople() {
         Result result =
                 bench(
@@ -142,7 +142,6 @@ class BenchCommandTest {
     }
 
     @Test
-    @Tag("slow")
     void dataIsNotOverwrittenUnasked() {
         disk.putData();
         Result refused = benchDisk("--jobs", "randwrite-4k-qd1");

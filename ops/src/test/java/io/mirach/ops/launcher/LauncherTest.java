@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code bin/mirach} in a made-up checkout, with a java and an mvn that only tell. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class LauncherTest {
     private static final List<String> MODULES =
             List.of(

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Executor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Whenever the replica is not mixed, it holds exactly the state of its position. Run one seed again
  * with {@code -Dmirach.seed=N}.
  */
+@Tag("slow")
 class CopyModelTest {
     private static final int COPIES = 10;
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * of it says, and the replicas are the same. The seed is the test's parameter; run one again with
  * {@code -Dmirach.seed=N}.
  */
+@Tag("slow")
 class LayerModelTest {
     private static final int STEPS = 400;
 
@@ -72,7 +73,6 @@ class LayerModelTest {
     /** Among all steps, few flatten a clone while a layer of its own is merged. Here all do. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("slow")
     void aFlattenedCloneShowsNothingOfItsFormerParent(long seed) {
         try (LayerRun run = new LayerRun(dir, seed)) {
             run.writeMuch(run.guests.get(0));

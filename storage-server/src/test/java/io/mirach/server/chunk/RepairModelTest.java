@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * at random moments while both go on applying, in any order, and after crashes. Whatever is stored
  * in the end is what the log says.
  */
+@Tag("slow")
 class RepairModelTest {
     private static final int STEPS = 400;
 

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The test takes the steps that an idle disk would take. */
 @Timeout(120)
+@Tag("slow")
 class DefragmentationTest {
     private static final long MIB = 1 << 20;
     private static final UUID GROUP = new UUID(1, 2);
@@ -110,7 +111,6 @@ class DefragmentationTest {
     }
 
     @Test
-    @Tag("slow")
     void anIdleDiskThatIs85PercentLiveGetsInOrderAndComesToRest() throws IOException {
         assumeTrue(List.of("ext4", "xfs").contains(Files.getFileStore(dir).type()));
         int blocks = 51 * EXTENT;

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Several groups on a disk whose free space follows from the sizes of their segments. */
+@Tag("slow")
 class DiskCleaningTest {
     private static final long MIB = 1 << 20;
     private static final int SEGMENT_BLOCKS = 256;
@@ -65,7 +66,6 @@ class DiskCleaningTest {
     }
 
     @Test
-    @Tag("slow")
     void eightGroupsOverwriteAHalfFullDiskAndAreNeverRefused() {
         diskBytes = 96 * MIB;
         int blocks = 6 * SEGMENT_BLOCKS;

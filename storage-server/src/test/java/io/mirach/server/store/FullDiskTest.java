@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A store on a disk of 128 MiB, as its files' sizes say, of which a quarter is kept back. */
+@Tag("slow")
 class FullDiskTest {
     private static final long DISK_BYTES = 128 << 20;
     private static final LayerId LAYER = new LayerId(1);
@@ -60,7 +61,6 @@ class FullDiskTest {
     }
 
     @Test
-    @Tag("slow")
     void garbageBetweenLiveBlocksIsRewrittenBitByBitInTheRoomThereIs() {
         long blocks = writeUntilLow();
         leastUsableBytes.set(DISK_BYTES);

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Reads, writes, zeroes and discards by a real client, against nodes without Raft. */
 @Timeout(90)
+@Tag("slow")
 class ClientDataPathTest {
     private static final long VOLUME_BYTES = 8L << 30;
 
@@ -353,7 +354,6 @@ class ClientDataPathTest {
     }
 
     @Test
-    @Tag("slow")
     void thousandsOfWritesAreInFlightWithoutAThreadEach() {
         int threadsBefore = Thread.activeCount();
         AtomicInteger mostThreads = new AtomicInteger();
@@ -370,7 +370,6 @@ class ClientDataPathTest {
     }
 
     @Test
-    @Tag("slow")
     void windowOfASlotIsNeverExceededAndTheRestWaits() throws IOException {
         List<CompletableFuture<ByteBuf>> held = new ArrayList<>();
         List<ByteBuf> heldBodies = new ArrayList<>();

@@ -24,6 +24,7 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.SizeInBytes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Cuts the power before each sync of the real log, and after each operation. Whichever subset of
  * the unsynced changes survives, the log opens with all that it acknowledged and nothing foreign.
  */
+@Tag("slow")
 class PowerCutTest {
     private static final int MAX_CHANGES = 9;
 

@@ -18,10 +18,12 @@ import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Segments that are written over old ones, as power cuts, kills and bad disks leave them. */
+@Tag("slow")
 class RecycledSegmentsTest {
     private static final int ENTRIES = 5;
     private static final int SECTOR = 512;

@@ -27,6 +27,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class UploadTest {
     private final MemoryStore store = new MemoryStore();
     private final Source source = new Source(store, 1);
@@ -63,7 +64,6 @@ class UploadTest {
     }
 
     @Test
-    @Tag("slow")
     void theFullestPartFitsAlsoAtTheEndOfTheLargestVolume() {
         Source huge = new Source(store, 1, 1L << 38, 1L << 30);
         for (int i = 0; i <= 4096; i++) {
