@@ -11,7 +11,6 @@ import io.mirach.ops.chaos.fault.Faults;
 import io.mirach.ops.clients.Command;
 import io.mirach.ops.clients.LoggedErrors;
 import io.mirach.ops.clients.TestCluster;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +22,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Each fault once, and no violation. That the same run finds what is wrong when a safeguard is
@@ -51,21 +52,18 @@ class ChaosIT {
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
     private static final List<Integer> ALL_NODES = List.of(1, 2, 3);
 
-    // Not a temporary folder: it tells why when a case fails.
+    // Not in the checkout, whose path may be too long for the sockets in it.
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
     @BeforeEach
-    void createFolder() throws Exception {
-        folder =
-                Files.createTempDirectory(
-                                Files.createDirectories(Path.of("target", "chaos-it")), seed + "-")
-                        .toAbsolutePath();
+    void printSeed() {
         System.out.println(
                 "ChaosIT seed "
                         + seed
                         + "; again: -Dit.test=ChaosIT -Dmirach.seed="
                         + seed
-                        + "; what it leaves is in "
+                        + "; a failure leaves its logs in "
                         + folder);
     }
 
