@@ -105,6 +105,17 @@ class ClosingIT {
         }
     }
 
+    @Test
+    void loggingInAndJoiningKeepNoClusterOpen() throws Exception {
+        try (ClosedCluster cluster = new ClosedCluster(folder, 3, Optional.empty())) {
+            cluster.atSocket(0).reopen();
+            cluster.logIn();
+            cluster.gateway("hv");
+
+            assertThat(cluster.access().close(false).state()).isEqualTo(SecurityView.State.CLOSED);
+        }
+    }
+
     private static void close(ClosedCluster cluster, AdminClient script, Keyring gateway)
             throws Exception {
         assertThat(codeOf(() -> new AccessClient(script).secure())).isEqualTo(ErrorCode.FORBIDDEN);

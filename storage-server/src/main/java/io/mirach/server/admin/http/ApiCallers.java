@@ -131,15 +131,16 @@ public final class ApiCallers {
             caller = passedOn(request);
         }
         request.attribute(ATTRIBUTE, caller);
-        if (request.path().equals(HEALTH) || request.path().equals(Routes.SESSION)) {
+        // A closed cluster answers these too, so nobody is locked out of them.
+        if (request.path().equals(HEALTH)
+                || request.path().equals(Routes.SESSION)
+                || (WAYS_IN.contains(request.path()) && request.req().isSecure())) {
             return;
         }
         if (caller.role() == Role.ANYONE && request.header(LeaderForwarding.HOP_HEADER) == null) {
             authenticator.calledAnonymously(caller.address());
         }
-        if (!WAYS_IN.contains(request.path()) || !request.req().isSecure()) {
-            require(request, Permission.LOCATE);
-        }
+        require(request, Permission.LOCATE);
     }
 
     private void requireNeighbour(Object connection) throws IOException {
