@@ -262,6 +262,7 @@ class LauncherTest {
                 .containsSubsequence(
                         "<-Xmx256m>", "<-XX:+UseG1GC>", "<-Xmx2g>\n<-Dx=y>", "<node>\n<start>")
                 .contains("<-Djava.util.concurrent.ForkJoinPool.common.parallelism=2>")
+                .contains("<-Djdk.httpclient.keepalive.timeout=20>")
                 .contains("conf/logback.xml>")
                 .doesNotContain("TieredStopAtLevel", "native-access");
         assertThat(run("node", "ls").output()).contains("conf/logback-cli.xml>");
