@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** A command whose output is lost is no success. */
+@Tag("slow")
 class UnwrittenOutputTest extends CliOnFakeServer {
     /** Takes some bytes, then none. */
     private static final class Full extends OutputStream {

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class BackPressureTest {
     private static final NbdLimits LIMITS = NbdLimits.DEFAULT;
     private static final int MIB = 1 << 20;
@@ -86,7 +87,6 @@ class BackPressureTest {
     }
 
     @Test
-    @Tag("slow")
     void aClientThatDoesNotReadLargeRepliesHoldsBoundedMemory() {
         socket.stick();
         client.send(reads(20, 8 * MIB));

@@ -4,11 +4,13 @@ import static io.mirach.nvme.HostPdus.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What NVMe requires of every controller, though Linux does without it. */
+@Tag("slow")
 class AdminCommandsTest {
     private final OneSubsystem target = new OneSubsystem();
     private final RawHost admin = target.connect(false).admin();

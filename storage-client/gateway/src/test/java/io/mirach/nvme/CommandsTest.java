@@ -16,12 +16,14 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a host that keeps to the rules gets. */
+@Tag("slow")
 class CommandsTest {
     private static final long SECTORS = SIZE_BYTES / 512;
     private static final int MIB = 1 << 20;

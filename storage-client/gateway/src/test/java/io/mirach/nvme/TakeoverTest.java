@@ -12,11 +12,13 @@ import io.mirach.protocol.MirachException;
 import io.mirach.testing.SparseVolume;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a request may be served, and what the host is told of its path. */
+@Tag("slow")
 class TakeoverTest {
     private static final long PATH_CHANGED = 0x0c_03_02;
 

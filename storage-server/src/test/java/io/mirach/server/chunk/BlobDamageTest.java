@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A bit of a block flips in the file where RocksDB keeps it. */
+@Tag("slow")
 class BlobDamageTest {
     private static final int BLOCKS = 64;
     private static final int DAMAGED = 20;

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Exports, broken files and numbers that come again, beside the cleaner. The first value of each
  * parameter is the control.
  */
+@Tag("slow")
 class CleanerObstaclesTest {
     private static final int BLOCKS = (int) (Commands.SIZE_BYTES / Block.BYTES);
     private static final int PER_EXTENT = Commands.BLOCKS_PER_EXTENT;
@@ -61,7 +62,6 @@ class CleanerObstaclesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("slow")
     void anExportDoesNotKeepWhatTheCleanerWritesLater(boolean exports) {
         writeAll();
         StateExport state = replica.machine.export();

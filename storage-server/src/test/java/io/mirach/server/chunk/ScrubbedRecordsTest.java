@@ -21,12 +21,14 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A scrub finds damage in the records that no digest covers. */
+@Tag("slow")
 class ScrubbedRecordsTest {
     private static final long FAST = 1L << 40;
     private static final int FILL = 9;

@@ -24,10 +24,12 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Records that an entry needs lie in a part of a file that went bad. */
+@Tag("slow")
 class UnreadableRecordsTest {
     // Their records take more than what is read at the start.
     private static final int VOLUMES = 40;

@@ -25,10 +25,12 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Random orders of users, workers and placement groups. {@code -Dhistories=N} runs more. */
+@Tag("slow")
 class BackupHistoriesTest {
     private final BackupSite site = new BackupSite(1);
     private final Random random = new Random(0);

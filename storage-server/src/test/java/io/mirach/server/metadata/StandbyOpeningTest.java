@@ -29,11 +29,13 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Requests about an untracked standby, as level 5 left it, at a leader that has heard no heartbeat.
  */
+@Tag("slow")
 class StandbyOpeningTest {
     private static final PromoteRequest NOW = new PromoteRequest(true, false);
 

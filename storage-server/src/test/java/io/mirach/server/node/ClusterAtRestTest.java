@@ -89,6 +89,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -97,6 +98,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Each entry of the meta group's log is written by every member and told to every node and gateway,
  * so a cluster in which nothing happens must add none.
  */
+@Tag("slow")
 class ClusterAtRestTest {
     private static final VolumeId VM1 = new VolumeId(1);
     private static final Duration DAY = Duration.ofDays(1);

@@ -28,10 +28,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Files that are taken away from under the store: for RocksDB an I/O error as any other. */
+@Tag("slow")
 class FailingDiskTest {
     private static final UUID GROUP = new UUID(1, 2);
     private static final LayerId LAYER = new LayerId(1);

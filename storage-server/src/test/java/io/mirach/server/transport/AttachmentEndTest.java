@@ -16,11 +16,13 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How an attachment ends: fenced, revoked, given back, or with its client. */
+@Tag("slow")
 class AttachmentEndTest extends ClientOnFakeCluster {
     @Test
     void fencedAttachmentFailsEverythingAtOnceAndForEver() throws Exception {

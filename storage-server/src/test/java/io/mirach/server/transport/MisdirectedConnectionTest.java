@@ -23,12 +23,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A host name that still leads to the address which another node has taken. */
 @Timeout(60)
+@Tag("slow")
 class MisdirectedConnectionTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})

@@ -35,11 +35,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A node's memory for requests, over all connections. */
 @Timeout(60)
+@Tag("slow")
 class RequestMemoryTest {
     private static final int MIB = 1 << 20;
     private static final Duration LONG = Duration.ofSeconds(30);

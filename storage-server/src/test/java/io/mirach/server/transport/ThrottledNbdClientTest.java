@@ -25,11 +25,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An NBD client leaves while its writes wait for a QoS limit. */
+@Tag("slow")
 class ThrottledNbdClientTest extends ClientOnFakeCluster implements ExportCatalog {
     private static final int WRITE = 1;
     private static final int DISC = 2;

@@ -25,9 +25,11 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class ReplicaFilesTest {
     private static final UUID GROUP = UUID.fromString("6b1f1c7e-0000-4000-8000-000000000001");
     private static final String VOTED_FOR = "0c0ffee0-0000-4000-8000-000000000002";

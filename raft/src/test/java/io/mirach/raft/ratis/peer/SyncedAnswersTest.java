@@ -32,10 +32,12 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.SizeInBytes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** With Ratis's log on disk, of which each sync can be held up. */
+@Tag("slow")
 class SyncedAnswersTest {
     private static final Duration A_WHILE = Duration.ofMillis(300);
 

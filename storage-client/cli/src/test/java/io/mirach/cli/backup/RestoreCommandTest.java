@@ -28,8 +28,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class RestoreCommandTest extends CliOnFakeServer {
     private static final VolumeView VOLUME = VolumeViews.free();
     private static final String CHAINS = "GET /v1/backup-stores/paris/chains";

@@ -18,8 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class MapSnapshotTest extends CliOnFakeHost {
     private static final String NAME = "mapped-9-" + Sha256.ofText(HOST).substring(0, 16);
     private static final String SNAPSHOT = "GET /v1/volumes/db/snapshots/monday";

@@ -17,8 +17,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class AttemptWatchTest implements AttemptWatch.Members {
     private static final Target FIRST = new Target(new UUID(0, 1), "first");
     private static final Target SECOND = new Target(new UUID(0, 2), "second");

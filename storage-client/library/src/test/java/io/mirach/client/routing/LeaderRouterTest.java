@@ -32,9 +32,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Requests first go to a former leader whose disk hangs, and that gives no hint. */
+@Tag("slow")
 class LeaderRouterTest {
     private static final PlacementGroupId GROUP = new PlacementGroupId(1);
     private static final UUID FORMER = new UUID(0, 1);

@@ -44,9 +44,11 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Requests at a leader whose placement groups answer only when the test says so. */
+@Tag("slow")
 class MetaLeaderTest {
     private static final VolumeId VOLUME = new VolumeId(1);
 
