@@ -11,15 +11,15 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.Slice;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 
 /** Which package may know which: the arrows of ARCHITECTURE.md. */
 @AnalyzeClasses(packages = "io.mirach", importOptions = ImportOption.DoNotIncludeTests.class)
-@Tag("slow")
+@ArchTag("slow")
 class ArchitectureTest {
     /** What a package that contributes commands to the CLI may know of it. */
     private static final DescribedPredicate<JavaClass> COMMAND_CONTRACT =
