@@ -1,5 +1,6 @@
 package io.mirach.server.admin;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -32,6 +33,10 @@ import io.mirach.server.security.Logouts;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -320,6 +325,36 @@ class AdminServerTest {
                         + "\"dataDirIds\":[],\"metaMembers\":[]}",
                 500,
                 ErrorCode.INTERNAL);
+    }
+
+    /** Takes 33 s, since it waits for the server's own timeout. */
+    @Test
+    void anIdleCallerKeepsItsConnectionWhileStalledOnesAreClosed() throws Exception {
+        String get = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n";
+        String post = "POST /v1/cluster/init HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n";
+        try (Socket idle = connect(get);
+                Socket stalled = connect(get + post.replace("cluster/init", "nowhere") + "\r\n{");
+                Socket silent = connect("")) {
+            assertThat(rest(silent)).isEmpty();
+            assertThat(rest(stalled)).contains("HTTP/1.1 404");
+
+            idle.setSoTimeout(3000);
+            assertThatThrownBy(() -> rest(idle)).isInstanceOf(SocketTimeoutException.class);
+            idle.getOutputStream().write((post + "Connection: close\r\n\r\n{}").getBytes(UTF_8));
+            assertThat(rest(idle)).startsWith("HTTP/1.1 4");
+        }
+    }
+
+    private Socket connect(String request) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), URI.create(base).getPort());
+        socket.setSoTimeout(90_000);
+        socket.getOutputStream().write(request.getBytes(UTF_8));
+        return socket;
+    }
+
+    /** What the server sends until it closes the connection. */
+    private static String rest(Socket socket) throws IOException {
+        return new String(socket.getInputStream().readAllBytes(), UTF_8);
     }
 
     @Test

@@ -127,6 +127,9 @@ public final class ApiCallers {
         if (caller.role() != Role.STRANGER && caller.role() != Role.NODE) {
             places.count(Exchange.current().connection(), Shares.Party.of(caller));
         }
+        if (caller.role() != Role.STRANGER && localUser.isEmpty()) {
+            ApiConnectors.keepForNextRequest(request);
+        }
         if (caller.role() == Role.NODE && request.header(HEADER) != null) {
             caller = passedOn(request);
         }

@@ -5,10 +5,12 @@ import io.mirach.client.transport.NodeAddress;
 import io.mirach.tls.Authenticator;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +37,9 @@ import org.slf4j.LoggerFactory;
 public final class ApiConnectors {
     private static final Logger LOG = LoggerFactory.getLogger(ApiConnectors.class);
     private static final int BACKLOG = 1024;
+    private static final int SILENCE_SECONDS = 30;
+    // Longer than the 20 minutes for which Java 17's client keeps an idle connection.
+    private static final Duration BETWEEN_REQUESTS = Duration.ofMinutes(21);
 
     private ApiConnectors() {}
 
@@ -45,6 +50,8 @@ public final class ApiConnectors {
             Authenticator authenticator) {
         List<ConnectionFactory> protocols = new ArrayList<>();
         HttpConfiguration own = new HttpConfiguration(http);
+        // Applies during each request, also on a connection that is kept for longer.
+        own.setIdleTimeout(SILENCE_SECONDS * 1000L);
         if (authenticator.keyring().folder().isPresent()) {
             // Callers recognise a node by its key or its role, under any host name.
             own.addCustomizer(new SecureRequestCustomizer(false));
@@ -71,6 +78,17 @@ public final class ApiConnectors {
                 new UnixDomainServerConnector(server, 1, 1, new HttpConnectionFactory(http));
         connector.setUnixDomainPath(file);
         return connector;
+    }
+
+    /**
+     * Lets the caller be the one who closes this idle connection to the port. A change that met the
+     * node's close would have an unknown outcome.
+     */
+    static void keepForNextRequest(Context request) {
+        Request served = ServletContextRequest.getServletContextRequest(request.req());
+        EndPoint end = served.getConnectionMetaData().getConnection().getEndPoint();
+        Request.addCompletionListener(
+                served, failure -> end.setIdleTimeout(BETWEEN_REQUESTS.toMillis()));
     }
 
     /** The socket that a request came by. */
@@ -128,6 +146,18 @@ public final class ApiConnectors {
             socket.configureBlocking(false);
             configure(socket.socket());
             getSelectorManager().accept(socket);
+        }
+
+        /** Probes keep firewalls from forgetting an idle connection, and find dead callers. */
+        @Override
+        protected void configure(Socket socket) {
+            super.configure(socket);
+            try {
+                socket.setKeepAlive(true);
+                socket.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, SILENCE_SECONDS);
+            } catch (IOException e) {
+                ApiConnectors.LOG.debug("a caller has gone at once", e);
+            }
         }
 
         /** Jetty notices the end of the stream, where it would not notice a close. */
