@@ -538,6 +538,7 @@ export type Pool = {
   leadingZone?: string | null;
   placementGroups: number;
   followsDisks: boolean;
+  stripes?: number | null;
   ready: boolean;
   maxBytes?: number | null;
   totalBytes?: number | null;
@@ -821,6 +822,7 @@ export type Volume = {
   state: VolumeState;
   createdAtMs: number;
   strictReads: boolean;
+  stripes?: number;
   dataKey?: VolumeKey;
   doubt?: Doubt;
   placementGroups: number[];

@@ -25,6 +25,7 @@ import java.util.Optional;
  * @param labels its project and tags; may be left out
  * @param limits on its requests and bytes per second
  * @param pool where it lies; else in the pool "default"
+ * @param near a node: placement groups that it leads are preferred, then those with a replica there
  */
 @JsonPropertyOrder({"name", "sizeBytes", "extentBytes", "options"})
 @JsonDeserialize(using = OptionsReader.class)
@@ -35,6 +36,7 @@ public record CreateVolumeRequest(
         @HasDefault VolumeLabels labels,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> near,
         @JsonUnwrapped @HasDefault VolumeOptions.Change options) {
     public CreateVolumeRequest {
         options = VolumeOptions.DEFAULT.with(options).asChange();
@@ -47,6 +49,18 @@ public record CreateVolumeRequest(
         pool.ifPresent(named -> Pool.checkName("pool", named));
     }
 
+    /** Near no particular node. */
+    public CreateVolumeRequest(
+            String name,
+            long sizeBytes,
+            Integer extentBytes,
+            VolumeLabels labels,
+            Optional<IoLimitsChange> limits,
+            Optional<String> pool,
+            VolumeOptions.Change options) {
+        this(name, sizeBytes, extentBytes, labels, limits, pool, Optional.empty(), options);
+    }
+
     /** In the default pool and project, with default settings. */
     public CreateVolumeRequest(String name, long sizeBytes, int extentBytes) {
         this(
@@ -57,6 +71,19 @@ public record CreateVolumeRequest(
                 Optional.empty(),
                 Optional.empty(),
                 VolumeOptions.Change.NONE);
+    }
+
+    /** The same in at least so many placement groups; see {@link VolumeOption#STRIPES}. */
+    public CreateVolumeRequest withStripes(int count) {
+        return new CreateVolumeRequest(
+                name,
+                sizeBytes,
+                extentBytes,
+                labels,
+                limits,
+                pool,
+                near,
+                options.with(VolumeOption.STRIPES, count));
     }
 
     public Boolean strictReads() {

@@ -155,7 +155,7 @@ public final class OptionsReader extends JsonDeserializer<Object>
                     ? found
                     : found.withIfPresent(
                             option, Optional.ofNullable(context.readValue(in, option.type())));
-        } catch (JsonMappingException e) {
+        } catch (JsonMappingException | IllegalArgumentException e) {
             throw JsonMappingException.wrapWithPath(e, VolumeOptions.class, option.name());
         }
     }

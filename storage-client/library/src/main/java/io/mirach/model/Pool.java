@@ -1,5 +1,6 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -13,6 +14,7 @@ import java.util.Optional;
  * @param leadingZone where its groups are led, if they can be
  * @param fixedGroups it gets no more groups than so many; empty: their number follows the disks
  * @param maxBytes bounds the sum of its volumes' sizes
+ * @param stripes for volumes that are created in it or moved to it, and have no number themselves
  */
 public record Pool(
         String name,
@@ -21,7 +23,8 @@ public record Pool(
         Domain domain,
         Optional<String> leadingZone,
         Optional<Integer> fixedGroups,
-        Optional<Long> maxBytes) {
+        Optional<Long> maxBytes,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Integer> stripes) {
     /** The pool of volumes for which none is named. */
     public static final String DEFAULT = "default";
 
@@ -64,6 +67,28 @@ public record Pool(
         if (maxBytes.orElse(0L) < 0) {
             throw new IllegalArgumentException("a pool's quota is a size from 0 on");
         }
+        stripes.ifPresent(Stripes::check);
+        stripes = stripes.filter(count -> count != Stripes.AUTO);
+    }
+
+    /** Without a number of stripes. */
+    public Pool(
+            String name,
+            String deviceClass,
+            int replicas,
+            Domain domain,
+            Optional<String> leadingZone,
+            Optional<Integer> fixedGroups,
+            Optional<Long> maxBytes) {
+        this(
+                name,
+                deviceClass,
+                replicas,
+                domain,
+                leadingZone,
+                fixedGroups,
+                maxBytes,
+                Optional.empty());
     }
 
     /** The pool that a cluster begins with. */

@@ -31,6 +31,13 @@ public final class SlotBits {
         return where(slot -> volume.slots().get(slot).equals(group));
     }
 
+    /** How many slots a volume has in each of its groups. */
+    public static SortedMap<PlacementGroupId, Integer> counts(Volume volume) {
+        SortedMap<PlacementGroupId, Integer> counts = new TreeMap<>();
+        volume.slots().forEach(group -> counts.merge(group, 1, Integer::sum));
+        return counts;
+    }
+
     /** The slots that a range touches, by their groups. */
     public static SortedMap<PlacementGroupId, Long> byGroup(
             List<PlacementGroupId> slots, int extentBytes, BlockRange range) {

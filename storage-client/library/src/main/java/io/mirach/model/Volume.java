@@ -93,6 +93,11 @@ public record Volume(
         return options.get(VolumeOption.STRICT_READS);
     }
 
+    /** See {@link VolumeOption#STRIPES}. */
+    public int stripes() {
+        return options.get(VolumeOption.STRIPES);
+    }
+
     /** Names this volume as of its last change of users or rollback. No other volume has it. */
     public String revision() {
         return id.value() + "." + lifecycle.revisedIn().orElse(0L);

@@ -139,6 +139,7 @@ public final class VolumeOptions {
             if (!VolumeOption.ALL.contains(option)) {
                 throw new IllegalArgumentException("not a volume option: " + option.name());
             }
+            option.check(value);
             Map<String, Object> next = new HashMap<>(values);
             next.put(option.name(), value);
             return new Change(next);

@@ -29,10 +29,12 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
     private final TreePSet<VolumeId> beingSealed;
     private final TreePSet<VolumeId> scheduled;
     private final TreePSet<VolumeId> doubted;
+    private final TreePSet<VolumeId> striped;
     private final int existing;
     private final long existingBytes;
     private final TreePMap<String, Project.Use> useOfProjects;
     private final TreePMap<PlacementGroupId, Integer> slotsOfGroups;
+    private final TreePMap<PlacementGroupId, Long> provisionedInGroups;
     private final TreePMap<PlacementGroupId, Count> countsOfGroups;
     private final long snapshotCount;
     // By the group of slot 0, which tells the pool.
@@ -47,10 +49,12 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         beingSealed = TreePSet.empty();
         scheduled = TreePSet.empty();
         doubted = TreePSet.empty();
+        striped = TreePSet.empty();
         existing = 0;
         existingBytes = 0;
         useOfProjects = TreePMap.empty();
         slotsOfGroups = TreePMap.empty();
+        provisionedInGroups = TreePMap.empty();
         countsOfGroups = TreePMap.empty();
         snapshotCount = 0;
         bytesOfGroups = TreePMap.empty();
@@ -77,6 +81,10 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
                         ? old.scheduled.plus(id)
                         : old.scheduled.minus(id);
         doubted = is.flatMap(Doubt::of).isPresent() ? old.doubted.plus(id) : old.doubted.minus(id);
+        striped =
+                is.filter(volume -> volume.stripes() > 1).isPresent()
+                        ? old.striped.plus(id)
+                        : old.striped.minus(id);
         existing = old.existing - (was.isPresent() ? 1 : 0) + (is.isPresent() ? 1 : 0);
         existingBytes =
                 old.existingBytes
@@ -95,6 +103,11 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
                 sameSlots
                         ? old.slotsOfGroups
                         : addSlots(addSlots(old.slotsOfGroups, before, -1), after, 1);
+        provisionedInGroups =
+                sameSlots && before.map(Volume::sizeBytes).equals(after.map(Volume::sizeBytes))
+                        ? old.provisionedInGroups
+                        : addProvisioned(
+                                addProvisioned(old.provisionedInGroups, before, -1), after, 1);
         bytesOfGroups = addBytes(addBytes(old.bytesOfGroups, before, -1), after, 1);
         bytesOfProjects = addToProject(addToProject(old.bytesOfProjects, before, -1), after, 1);
     }
@@ -164,6 +177,16 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
     /** Those that exist and wait for a person to accept them, in the order of their ids. */
     public Stream<Volume> doubted() {
         return doubted.stream().map(this::get);
+    }
+
+    /** Those that exist and ask for more than one stripe, in the order of their ids. */
+    public Stream<Volume> striped() {
+        return striped.stream().map(this::get);
+    }
+
+    /** Those that have clones, in the order of their ids. */
+    public Stream<Volume> parents() {
+        return byParent.volumes().keySet().stream().flatMap(id -> find(id).stream());
     }
 
     /** How many exist; see {@link Volume#exists}. */
@@ -249,6 +272,11 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         return slotsOfGroups.getOrDefault(group, 0);
     }
 
+    /** What the slots in a group hold if their volumes fill up. */
+    public long provisionedBytesIn(PlacementGroupId group) {
+        return provisionedInGroups.getOrDefault(group, 0L);
+    }
+
     /** Of the volumes that have a slot in a group. */
     public Count countIn(PlacementGroupId group) {
         return countsOfGroups.getOrDefault(group, Count.NONE);
@@ -294,6 +322,22 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         TreePMap<PlacementGroupId, Integer> next = sums;
         for (PlacementGroupId group : volume.map(Volume::slots).orElse(List.of())) {
             next = next.plus(group, next.getOrDefault(group, 0) + sign);
+        }
+        return next;
+    }
+
+    private static TreePMap<PlacementGroupId, Long> addProvisioned(
+            TreePMap<PlacementGroupId, Long> sums, Optional<Volume> volume, int sign) {
+        if (volume.isEmpty()) {
+            return sums;
+        }
+        long slotBytes = sign * volume.get().sizeBytes() / Slot.COUNT;
+        TreePMap<PlacementGroupId, Long> next = sums;
+        for (Map.Entry<PlacementGroupId, Integer> part : SlotBits.counts(volume.get()).entrySet()) {
+            next =
+                    next.plus(
+                            part.getKey(),
+                            next.getOrDefault(part.getKey(), 0L) + part.getValue() * slotBytes);
         }
         return next;
     }

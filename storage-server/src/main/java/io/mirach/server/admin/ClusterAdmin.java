@@ -125,10 +125,7 @@ public final class ClusterAdmin {
                         parts.map(),
                         parts.clock(),
                         image -> new LostWrites(image, parts.observations()).placementGroups()),
-                new NewSlots(
-                        parts.map()::image,
-                        () -> parts.meta().state().moves().retirement(),
-                        parts.observations()));
+                new NewSlots(parts.meta()::state, parts.observations()));
     }
 
     private ClusterAdmin(
@@ -160,10 +157,7 @@ public final class ClusterAdmin {
                 new ConcurrentHashMap<>(),
                 counts,
                 dispatch,
-                new NewSlots(
-                        parts.map()::image,
-                        () -> parts.meta().state().moves().retirement(),
-                        parts.observations()));
+                new NewSlots(parts.meta()::state, parts.observations()));
     }
 
     /** See {@link MetaLeader#requireRevision}. */
@@ -310,7 +304,7 @@ public final class ClusterAdmin {
     }
 
     FollowerAdmin followerAdmin() {
-        return new FollowerAdmin(backupDesk(), slots::in, masterKeyAdmin()::newKey);
+        return new FollowerAdmin(backupDesk(), slots::choose, masterKeyAdmin()::newKey);
     }
 
     KeyAdmin keyAdmin() {

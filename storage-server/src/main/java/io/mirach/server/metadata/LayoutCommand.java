@@ -6,6 +6,7 @@ import io.mirach.model.Layout;
 import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.Stripes;
 import io.mirach.protocol.ErrorCode;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +20,11 @@ public sealed interface LayoutCommand extends MetaCommand {
      */
     record SetPool(Optional<Pool> expected, Pool pool) implements LayoutCommand {
         private static final int MAX_POOLS = 64;
+
+        @Override
+        public int level() {
+            return pool.stripes().isPresent() ? Stripes.LEVEL : 0;
+        }
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {

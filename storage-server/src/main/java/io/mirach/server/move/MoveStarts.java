@@ -2,7 +2,6 @@ package io.mirach.server.move;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.SlotBits;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.JsonBody;
@@ -65,30 +64,23 @@ final class MoveStarts {
     private CompletableFuture<Outcome> beginFirst(
             SlotChoice choice, Surveyed source, Surveyed target, Predicate<Volume> canMove) {
         Outcome outcome = Outcome.NO_SLOT_FITS;
-        for (SlotChoice.Family family : source.families()) {
-            Volume root = meta.state().image().orElseThrow().volumes().get(family.root());
-            if (root == null) {
-                continue;
-            }
-            long slots =
-                    choice.slots(
-                            family,
-                            SlotBits.in(root, choice.source()),
-                            source.bytes(),
-                            target.bytes(),
-                            notes.arrivedBytes(choice.target()));
-            if (slots == 0) {
-                continue;
-            }
-            if (canMove.test(root) && !family.merging() && !merges(target, root.id())) {
+        for (SlotChoice.Pick pick :
+                choice.picks(
+                        meta.state(),
+                        source.families(),
+                        source.bytes(),
+                        target.bytes(),
+                        notes.arrivedBytes(choice.target()))) {
+            Volume root = pick.root();
+            if (canMove.test(root) && !pick.family().merging() && !merges(target, root.id())) {
                 return meta.propose(
                                 new MoveCommand.BeginMove(
                                         root.id(),
                                         choice.source(),
                                         choice.target(),
-                                        slots,
+                                        pick.slotBits(),
                                         choice.reason(),
-                                        family.bytesIn(slots)))
+                                        pick.bytes()))
                         .thenAccept(MetaReply::orThrow)
                         .thenApply(begun -> Outcome.BEGUN);
             }

@@ -2,6 +2,7 @@ package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
@@ -118,6 +119,11 @@ final class Load {
         private Weighed(GroupInSight seen) {
             this.seen = seen;
             this.replicas = new ArrayList<>(seen.replicaSet().replicas());
+        }
+
+        /** Not for the meta group. */
+        PlacementGroupId id() {
+            return seen.group().placementGroup().orElseThrow();
         }
 
         boolean isHeavy() {

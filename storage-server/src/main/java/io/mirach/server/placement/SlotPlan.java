@@ -44,12 +44,13 @@ import org.jspecify.annotations.NullMarked;
 public final class SlotPlan {
     // A group that takes less of a disk leaves room to grow, and its replicas are small enough to
     // level.
-    private static final int LEAST_PART_OF_DISK = 32;
+    private static final int LEAST_PART_OF_DISK = 8;
     private static final int RETIRE_ABOVE_PER_DIR = 12;
     private static final int RETIRE_TO_PER_DIR = 10;
     private static final Comparator<Load.Weighed> BY_BYTES =
             Comparator.comparingLong(group -> group.bytes);
 
+    private final MetaState state;
     private final ClusterImage image;
     private final ClusterSight sight;
     private final SlotMoves moves;
@@ -57,6 +58,8 @@ public final class SlotPlan {
     private final Predicate<Volume> canMove;
     private final RecoveryHold hold;
     private final Map<String, List<Load.Weighed>> staying = new TreeMap<>();
+    private final Map<PlacementGroupId, Load.Weighed> stayingById = new TreeMap<>();
+    private final Map<String, Widths> widths = new HashMap<>();
     private final List<Load.Weighed> retiring = new ArrayList<>();
     private final Set<UUID> busyDirs = new HashSet<>();
     private final List<SlotChoice> choices = new ArrayList<>();
@@ -66,6 +69,7 @@ public final class SlotPlan {
      * @param canMove whether a move of a root's family can begin now
      */
     public SlotPlan(MetaState state, ClusterSight sight, Predicate<Volume> canMove) {
+        this.state = state;
         this.image = state.image().orElseThrow();
         this.sight = sight;
         this.moves = state.moves();
@@ -74,11 +78,12 @@ public final class SlotPlan {
         this.load = new Load(image, sight, GroupInSight.every(image, sight));
         Set<PlacementGroupId> moving = moves.busyGroups();
         for (Load.Weighed group : load.groups.subList(1, load.groups.size())) {
-            if (moves.retirement().groups().contains(id(group))) {
+            if (moves.retirement().groups().contains(group.id())) {
                 retiring.add(group);
             } else {
                 staying.computeIfAbsent(group.seen.pool().name(), pool -> new ArrayList<>())
                         .add(group);
+                stayingById.put(group.id(), group);
             }
             Optional<ReplicaMove> move = group.seen.replicaSet().move();
             boolean rebuilds =
@@ -91,7 +96,7 @@ public final class SlotPlan {
                     rebuilds
                             || move.filter(each -> each.reason() != ReplicaMove.Reason.REBALANCE)
                                     .isPresent();
-            if (rebuilds || move.isPresent() || moving.contains(id(group))) {
+            if (rebuilds || move.isPresent() || moving.contains(group.id())) {
                 occupy(group);
             }
         }
@@ -115,19 +120,19 @@ public final class SlotPlan {
                 .toList();
     }
 
-    private static PlacementGroupId id(Load.Weighed group) {
-        return group.seen.group().placementGroup().orElseThrow();
-    }
-
     private void occupy(Load.Weighed group) {
         group.seen.replicaSet().holders().forEach(replica -> busyDirs.add(replica.dataDir()));
     }
 
-    private boolean isIdle(Load.Weighed group) {
+    private boolean isSound(Load.Weighed group) {
         return group.seen.state() == PlacementGroup.State.ACTIVE
                 && group.seen.isWhole()
                 && group.counted
-                && !hold.covers(id(group))
+                && !hold.covers(group.id());
+    }
+
+    private boolean isIdle(Load.Weighed group) {
+        return isSound(group)
                 && group.replicas.stream()
                         .noneMatch(replica -> busyDirs.contains(replica.dataDir()));
     }
@@ -146,6 +151,14 @@ public final class SlotPlan {
             if (!repairs && !sight.disks().isFilling()) {
                 staying.values().forEach(pool -> rebalance(pool, isSettled));
             }
+            // Clones come in bursts, and write at once. So this does not wait until filling ends.
+            if (!repairs) {
+                Stream.concat(image.volumes().parents(), image.volumes().striped())
+                        .filter(volume -> volume.origin().isEmpty())
+                        .map(Volume::id)
+                        .distinct()
+                        .forEach(this::widen);
+            }
         }
         return choices;
     }
@@ -160,7 +173,7 @@ public final class SlotPlan {
                                         .skip(1)
                                         .anyMatch(
                                                 group ->
-                                                        id(group).equals(move.target())
+                                                        group.id().equals(move.target())
                                                                 && load.isOverfilled(group)))
                 .toList();
     }
@@ -176,8 +189,8 @@ public final class SlotPlan {
         choices.add(
                 new SlotChoice(
                         reason,
-                        id(source),
-                        id(target),
+                        source.id(),
+                        target.id(),
                         root,
                         eligibleBits,
                         maxSlots,
@@ -187,39 +200,88 @@ public final class SlotPlan {
         occupy(target);
     }
 
+    private Widths widthsIn(String pool) {
+        return widths.computeIfAbsent(pool, name -> new Widths(state, name));
+    }
+
+    /** Waits for the best target if that is busy: another might share the family's disks. */
+    private void widen(VolumeId id) {
+        Volume root = requireNonNull(image.volumes().get(id));
+        String pool = image.poolOf(root);
+        int width = widthsIn(pool).needed(root);
+        if (width == 1 || moves.poolChanges().containsKey(id)) {
+            return;
+        }
+        new Widening(root, load, stayingById)
+                .next(
+                        width,
+                        widthsIn(pool).forClones(root),
+                        group ->
+                                group.seen.pool().name().equals(pool)
+                                        && isSound(group)
+                                        && load.spaceToGrow(group) > 0)
+                .filter(
+                        shift ->
+                                isIdle(shift.source())
+                                        && isIdle(shift.target())
+                                        && canMove.test(root))
+                .ifPresent(
+                        shift ->
+                                choose(
+                                        SlotMove.Reason.REBALANCE,
+                                        shift.source(),
+                                        shift.target(),
+                                        Optional.of(id),
+                                        SlotBits.ALL,
+                                        shift.slots(),
+                                        SlotChoice.MAX_BYTES));
+    }
+
     /**
-     * Spreads the slots evenly over the pool. Sources take turns, so that each has time for its
-     * merges.
+     * Spreads the slots evenly over as many groups as a new volume would get. Sources take turns,
+     * so that each has time for its merges.
      */
     private void changePool(PoolChange change) {
         Volume root = requireNonNull(image.volumes().get(change.volume()));
-        if (!canMove.test(root)) {
-            return;
-        }
         long left = change.bitsLeft(image);
         long slotBytes = change.bytes() / Math.max(1, change.slots());
         List<Load.Weighed> targets =
                 staying.getOrDefault(change.to(), List.of()).stream()
                         .filter(group -> load.spaceToGrow(group) > slotBytes)
                         .toList();
-        int share = (Slot.COUNT + targets.size() - 1) / Math.max(1, targets.size());
-        ToIntFunction<Load.Weighed> slots = group -> Long.bitCount(SlotBits.in(root, id(group)));
+        if (targets.isEmpty() || !canMove.test(root)) {
+            return;
+        }
+        Widths there = widthsIn(change.to());
+        int width =
+                Math.min(targets.size(), Math.max(there.needed(root), there.ofNew(root.stripes())));
+        int share = (Slot.COUNT + width - 1) / width;
+        ToIntFunction<Load.Weighed> slots = group -> Long.bitCount(SlotBits.in(root, group.id()));
+        int missing =
+                width - (int) targets.stream().filter(group -> slots.applyAsInt(group) > 0).count();
         Optional<Load.Weighed> target =
                 targets.stream()
                         .filter(this::isIdle)
                         .filter(group -> slots.applyAsInt(group) < share)
-                        .min(Comparator.comparingInt(slots).thenComparing(BY_BYTES));
+                        .filter(group -> missing > 0 || slots.applyAsInt(group) > 0)
+                        .min(
+                                Comparator.comparingInt(slots)
+                                        .thenComparing(
+                                                new Widening(root, load, stayingById)
+                                                        .asNewGroup()));
+        // Each missing group must still get some.
+        int fairPart = (int) Math.ceil((double) Long.bitCount(left) / Math.max(1, missing));
         // Slot 0 waits until it can go with all that is left.
         long eligible = (left & ~SlotBits.in(root, root.slots().get(0))) == 0 ? left : left & ~1L;
         Optional<Load.Weighed> source =
                 load.groups.stream()
                         .skip(1)
                         .filter(this::isIdle)
-                        .filter(group -> (eligible & SlotBits.in(root, id(group))) != 0)
+                        .filter(group -> (eligible & SlotBits.in(root, group.id())) != 0)
                         .max(
                                 Comparator.comparingInt(slots)
                                         .thenComparing(
-                                                group -> !id(group).equals(root.slots().get(0))));
+                                                group -> !group.id().equals(root.slots().get(0))));
         if (source.isPresent() && target.isPresent()) {
             choose(
                     SlotMove.Reason.POOL_CHANGE,
@@ -227,7 +289,7 @@ public final class SlotPlan {
                     target.get(),
                     Optional.of(root.id()),
                     eligible,
-                    share - slots.applyAsInt(target.get()),
+                    Math.min(fairPart, share - slots.applyAsInt(target.get())),
                     SlotChoice.MAX_BYTES);
         }
     }
@@ -238,12 +300,12 @@ public final class SlotPlan {
                 pool.stream()
                         .filter(this::isIdle)
                         .filter(each -> load.spaceToGrow(each) > 0)
-                        .min(BY_BYTES.thenComparing(each -> image.volumes().slotsIn(id(each))));
-        if (isIdle(group) && target.isPresent() && image.volumes().slotsIn(id(group)) > 0) {
+                        .min(BY_BYTES.thenComparing(each -> image.volumes().slotsIn(each.id())));
+        if (isIdle(group) && target.isPresent() && image.volumes().slotsIn(group.id()) > 0) {
             image.volumes().values().stream()
                     .filter(
                             volume ->
-                                    volume.slots().contains(id(group))
+                                    volume.slots().contains(group.id())
                                             && !moves.poolChanges().containsKey(volume.id())
                                             && canMove.test(volume))
                     .findFirst()
@@ -270,7 +332,7 @@ public final class SlotPlan {
         for (int i = bySize.size() - 1; i >= 0 && bySize.get(i).bytes > mean; i--) {
             Load.Weighed large = bySize.get(i);
             if (isIdle(large)
-                    && !isSettled.test(id(large))
+                    && !isSettled.test(large.id())
                     && large.bytes
                             > Math.max(
                                     Load.EMPTY_BYTES,
@@ -278,6 +340,8 @@ public final class SlotPlan {
                 bySize.stream()
                         .takeWhile(small -> 2 * small.bytes < large.bytes && small.bytes < mean)
                         .filter(this::isIdle)
+                        // A move within the same disks would only split a volume.
+                        .filter(small -> !small.replicas.containsAll(large.replicas))
                         .filter(small -> load.spaceToGrow(small) > 0)
                         .findFirst()
                         .ifPresent(
@@ -339,7 +403,7 @@ public final class SlotPlan {
                     && pool.fixedGroups().isEmpty()
                     && dirs >= pool.replicas()
                     && spare.merge(pool.name(), -1, Integer::sum) >= 0) {
-                surplus.add(id(group));
+                surplus.add(group.id());
                 replicas -= group.replicas.size();
             }
         }

@@ -110,6 +110,10 @@ final class RandomCommands {
     private ObjectNode options() {
         ObjectNode json = JSON.objectNode();
         VolumeOption.ALL.forEach(option -> json.set(option.name(), value(option.type())));
+        // Half of the numbers are out of its range.
+        if (random.nextInt(8) > 0) {
+            json.put(VolumeOption.STRIPES.name(), random.nextInt(3));
+        }
         return json;
     }
 

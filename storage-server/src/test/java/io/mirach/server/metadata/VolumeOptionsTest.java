@@ -3,6 +3,9 @@ package io.mirach.server.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.admin.pool.PoolSettings;
+import io.mirach.model.Pool;
+import io.mirach.model.Stripes;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
@@ -12,6 +15,7 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class VolumeOptionsTest {
@@ -73,5 +77,29 @@ class VolumeOptionsTest {
     void anOptionThatIsResetLeavesNoTrace() {
         assertThat(STRICT.with(VolumeOptions.Change.NONE)).isEqualTo(STRICT);
         assertThat(STRICT.with(VolumeOption.STRICT_READS, false)).isEqualTo(VolumeOptions.DEFAULT);
+    }
+
+    @Test
+    void stripesNeedLevel7AndNoBackupHasThem() throws IOException {
+        String striped = "\"stripes\":8,\"strictReads\"";
+        assertThat(decode(CREATE.replace("\"strictReads\"", striped)).level()).isEqualTo(7);
+
+        SavedVolume saved =
+                Json.mapper()
+                        .readValue(SAVED.replace("\"strictReads\"", striped), SavedVolume.class);
+        assertThat(Json.mapper().writeValueAsString(saved)).isEqualTo(SAVED);
+    }
+
+    @Test
+    void aPoolNeedsLevel7OnlyWhileItHasStripes() throws IOException {
+        Pool plain = Pool.first(Pool.DEFAULT_CLASS, Optional.empty());
+        Pool striped = PoolSettings.NONE.withStripes(8).applyTo(plain);
+        var command = new LayoutCommand.SetPool(Optional.of(plain), striped);
+        assertThat(decode(Json.mapper().writeValueAsString(command)).level()).isEqualTo(7);
+
+        assertThat(PoolSettings.NONE.applyTo(striped)).isEqualTo(striped);
+        assertThat(PoolSettings.NONE.withStripes(Stripes.AUTO).applyTo(striped)).isEqualTo(plain);
+        assertThat(new LayoutCommand.SetPool(Optional.empty(), plain).level()).isZero();
+        assertThat(Json.mapper().writeValueAsString(plain)).doesNotContain("stripes");
     }
 }

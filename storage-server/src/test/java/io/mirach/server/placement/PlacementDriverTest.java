@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.Pool;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.TestRecords;
@@ -369,11 +368,8 @@ class PlacementDriverTest {
 
     private static List<PlacementGroupId> slots(
             ClusterImage image, ToLongFunction<PlacementGroup> unledMs) {
-        return SlotAssignment.forNewVolume(
-                image,
-                Pool.DEFAULT,
-                0,
-                group -> new SlotAssignment.Seen(unledMs.applyAsLong(group), 0, 0.5));
+        return SimulatedCluster.wideSlots(
+                image, 0, group -> new SlotAssignment.Seen(unledMs.applyAsLong(group), 0, 0.5));
     }
 
     @Test

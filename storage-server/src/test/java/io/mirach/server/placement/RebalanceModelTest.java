@@ -234,9 +234,8 @@ class RebalanceModelTest {
                         LongStream.range(0, 8)
                                 .mapToObj(
                                         turn ->
-                                                SlotAssignment.forNewVolume(
+                                                SimulatedCluster.wideSlots(
                                                                 cluster.image(),
-                                                                Pool.DEFAULT,
                                                                 turn,
                                                                 group ->
                                                                         new SlotAssignment.Seen(
@@ -246,9 +245,8 @@ class RebalanceModelTest {
 
         // The first lies on a full disk, and the last four are empty.
         List<PlacementGroupId> slots =
-                SlotAssignment.forNewVolume(
+                SimulatedCluster.wideSlots(
                         cluster.image(),
-                        Pool.DEFAULT,
                         0,
                         group ->
                                 new SlotAssignment.Seen(

@@ -13,13 +13,18 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.Slot;
 import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeId;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.LayoutCommand;
+import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
+import io.mirach.server.metadata.MoveCommand;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.move.SlotMove;
 import io.mirach.server.probation.Ranks;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,6 +36,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -64,7 +70,7 @@ public final class SimulatedCluster {
         return state.image().orElseThrow();
     }
 
-    MetaState state() {
+    public MetaState state() {
         return state;
     }
 
@@ -158,6 +164,39 @@ public final class SimulatedCluster {
                                 Optional.empty(),
                                 Optional.of(4),
                                 Optional.empty())));
+    }
+
+    /** The slots of a volume of 1 TiB that spreads over the whole default pool. */
+    public static List<PlacementGroupId> wideSlots(
+            ClusterImage image, long turn, Function<PlacementGroup, SlotAssignment.Seen> seen) {
+        var wish =
+                new SlotAssignment.Wish(
+                        Pool.DEFAULT, 1L << 40, Slot.COUNT, false, Optional.empty());
+        return SlotAssignment.forNewVolume(image, wish, turn, Map.of(), seen);
+    }
+
+    void raise(int level) {
+        var dirs = LevelCommand.dataDirs(image().nodes().values());
+        log(new LevelCommand.Raising(level, dirs));
+        log(new LevelCommand.Raised(level, dirs));
+    }
+
+    /** Takes a move of slots through all its phases. */
+    void move(SlotChoice choice, SlotChoice.Pick pick) {
+        VolumeId root = pick.root().id();
+        log(
+                new MoveCommand.BeginMove(
+                        root,
+                        choice.source(),
+                        choice.target(),
+                        pick.slotBits(),
+                        choice.reason(),
+                        0));
+        for (SlotMove.Phase phase :
+                List.of(SlotMove.Phase.COPYING, SlotMove.Phase.DECIDED, SlotMove.Phase.ENDING)) {
+            log(MoveCommand.AdvanceMove.of(state.moves().underWay().get(root), phase));
+        }
+        log(MoveCommand.AdvanceMove.ending(state.moves().underWay().get(root), Optional.empty()));
     }
 
     public void drain(String node) {

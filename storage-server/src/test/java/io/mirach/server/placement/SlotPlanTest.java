@@ -13,7 +13,6 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.LayoutCommand;
-import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MoveCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.metadata.move.SlotMove;
@@ -24,10 +23,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,14 +43,7 @@ class SlotPlanTest {
     void form() {
         IntStream.range(0, 3).forEach(i -> cluster.add("", "", Pool.DEFAULT_CLASS, TIB));
         cluster.form(Optional.empty());
-        cluster.log(
-                new LevelCommand.Raising(
-                        ClusterLevel.OLDEST_SERVING,
-                        LevelCommand.dataDirs(cluster.image().nodes().values())));
-        cluster.log(
-                new LevelCommand.Raised(
-                        ClusterLevel.OLDEST_SERVING,
-                        LevelCommand.dataDirs(cluster.image().nodes().values())));
+        cluster.raise(ClusterLevel.OLDEST_SERVING);
         cluster.settle();
         for (int i = 1; i <= 8; i++) {
             cluster.log(
@@ -61,11 +51,8 @@ class SlotPlanTest {
                             "v" + i,
                             TIB,
                             Volume.DEFAULT_EXTENT_BYTES,
-                            SlotAssignment.forNewVolume(
-                                    cluster.image(),
-                                    Pool.DEFAULT,
-                                    i,
-                                    any -> new SlotAssignment.Seen(0, 0, 1)),
+                            SimulatedCluster.wideSlots(
+                                    cluster.image(), i, any -> new SlotAssignment.Seen(0, 0, 1)),
                             0,
                             false));
             cluster.log(new VolumeCommand.VolumeOpened(new VolumeId(i)));
@@ -128,35 +115,28 @@ class SlotPlanTest {
     }
 
     private boolean move(SlotChoice choice) {
-        for (Volume volume : cluster.image().volumes().values()) {
-            long slots =
-                    choice.slots(
-                            new SlotChoice.Family(
-                                    volume.id(), Collections.nCopies(Slot.COUNT, slotBytes), false),
-                            SlotBits.in(volume, choice.source()),
-                            bytesOf(choice.source()),
-                            bytesOf(choice.target()),
-                            0);
-            if (slots != 0 && choice.root().orElse(volume.id()).equals(volume.id())) {
-                cluster.log(
-                        new MoveCommand.BeginMove(
-                                volume.id(),
-                                choice.source(),
-                                choice.target(),
-                                slots,
-                                choice.reason(),
-                                0));
-                Supplier<SlotMove> move = () -> cluster.state().moves().underWay().get(volume.id());
-                Stream.of(SlotMove.Phase.COPYING, SlotMove.Phase.DECIDED, SlotMove.Phase.ENDING)
-                        .forEach(
-                                phase ->
-                                        cluster.log(MoveCommand.AdvanceMove.of(move.get(), phase)));
-                cluster.log(MoveCommand.AdvanceMove.ending(move.get(), Optional.empty()));
-                moves++;
-                return true;
-            }
+        List<SlotChoice.Family> families =
+                cluster.image().volumes().keySet().stream()
+                        .filter(id -> choice.root().orElse(id).equals(id))
+                        .map(
+                                id ->
+                                        new SlotChoice.Family(
+                                                id,
+                                                Collections.nCopies(Slot.COUNT, slotBytes),
+                                                false))
+                        .toList();
+        List<SlotChoice.Pick> picks =
+                choice.picks(
+                        cluster.state(),
+                        families,
+                        bytesOf(choice.source()),
+                        bytesOf(choice.target()),
+                        0);
+        if (!picks.isEmpty()) {
+            cluster.move(choice, picks.get(0));
+            moves++;
         }
-        return false;
+        return !picks.isEmpty();
     }
 
     private void grow() {
@@ -240,7 +220,7 @@ class SlotPlanTest {
     void thePauseOfRebalancingAndRepairsHoldMovesBack() {
         grow();
         cluster.settle();
-        weigh();
+        fill(TIB * 3 / 2);
         assertThat(plan().choices(group -> false)).isNotEmpty();
 
         cluster.log(new LayoutCommand.SetLevelling(Layout.Levelling.PAUSED));

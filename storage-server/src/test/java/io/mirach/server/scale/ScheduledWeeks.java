@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.StatusView;
-import io.mirach.model.Pool;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -23,6 +22,7 @@ import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.event.EventLog;
 import io.mirach.server.metadata.key.MasterKeys;
 import io.mirach.server.metadata.move.SlotMoves;
+import io.mirach.server.placement.SimulatedCluster;
 import io.mirach.server.placement.SlotAssignment;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeAgenda;
@@ -106,9 +106,8 @@ public final class ScheduledWeeks {
                                             "vm-" + number,
                                             100L << 30,
                                             Volume.DEFAULT_EXTENT_BYTES,
-                                            SlotAssignment.forNewVolume(
+                                            SimulatedCluster.wideSlots(
                                                     map.image(),
-                                                    Pool.DEFAULT,
                                                     map.image().volumes().size(),
                                                     group -> new SlotAssignment.Seen(0, 0, 1)),
                                             nowMs,

@@ -11,6 +11,7 @@ import io.mirach.admin.pool.PoolView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ReadCommand;
+import io.mirach.cli.StripeCount;
 import io.mirach.cli.Table;
 import io.mirach.model.Pool;
 import io.mirach.model.Project;
@@ -74,6 +75,15 @@ public final class PoolCommands {
                 description = "The quota for the total provisioned size of the pool's volumes.")
         Optional<String> maxBytes = Optional.empty();
 
+        @Option(
+                names = "--stripes",
+                paramLabel = "N|auto",
+                converter = StripeCount.class,
+                description =
+                        "The number of placement groups that a new volume is spread over, from 1 to"
+                                + " 64. Default for a new pool: auto.")
+        Optional<Integer> stripes = Optional.empty();
+
         PoolSettings parsed() {
             return new PoolSettings(
                     deviceClass,
@@ -84,7 +94,8 @@ public final class PoolCommands {
                             text ->
                                     text.equals("none")
                                             ? Project.Quota.UNLIMITED
-                                            : ByteSize.parse("--max-bytes", text)));
+                                            : ByteSize.parse("--max-bytes", text)),
+                    stripes);
         }
 
         private static int count(String text) {
@@ -259,6 +270,7 @@ public final class PoolCommands {
                         "DOMAIN",
                         "LED IN",
                         "PGS",
+                        "STRIPES",
                         ">PROVISIONED",
                         ">QUOTA",
                         ">FREE",
@@ -273,6 +285,7 @@ public final class PoolCommands {
                     pool.placementGroups()
                             + (pool.followsDisks() ? "" : ", fixed")
                             + (pool.ready() ? "" : ", not ready"),
+                    pool.stripes().map(String::valueOf).orElse("auto"),
                     ByteSize.format(pool.provisionedBytes()),
                     pool.maxBytes().map(ByteSize::format).orElse(""),
                     pool.freeBytes().map(ByteSize::format).orElse(""),

@@ -1,5 +1,6 @@
 package io.mirach.cli.volume;
 
+import io.mirach.cli.StripeCount;
 import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
@@ -16,6 +17,10 @@ final class OptionFlags {
             "Confirm each read with a quorum even under an exclusive attachment, as under all"
                     + " others. It increases read latency.";
 
+    private static final String STRIPES =
+            "Spread the volume over at least N placement groups, from 1 to 64. With auto, the"
+                    + " default, its pool decides.";
+
     private OptionFlags() {}
 
     /** The flags of {@code volume create}. */
@@ -23,8 +28,17 @@ final class OptionFlags {
         @Option(names = "--strict-reads", description = STRICT_READS)
         boolean strictReads;
 
+        @Option(
+                names = "--stripes",
+                paramLabel = "N|auto",
+                converter = StripeCount.class,
+                description = STRIPES)
+        Optional<Integer> stripes = Optional.empty();
+
         VolumeOptions.Change change() {
-            return VolumeOptions.Change.NONE.with(VolumeOption.STRICT_READS, strictReads);
+            return VolumeOptions.Change.NONE
+                    .with(VolumeOption.STRICT_READS, strictReads)
+                    .withIfPresent(VolumeOption.STRIPES, stripes);
         }
     }
 
@@ -33,10 +47,19 @@ final class OptionFlags {
         @Option(names = "--strict-reads", paramLabel = "on|off", description = STRICT_READS)
         Optional<String> strictReads = Optional.empty();
 
+        @Option(
+                names = "--stripes",
+                paramLabel = "N|auto",
+                converter = StripeCount.class,
+                description = STRIPES)
+        Optional<Integer> stripes = Optional.empty();
+
         VolumeOptions.Change change(String volume) {
-            return VolumeOptions.Change.NONE.withIfPresent(
-                    VolumeOption.STRICT_READS,
-                    strictReads.map(text -> onOrOff(volume, "--strict-reads", text)));
+            return VolumeOptions.Change.NONE
+                    .withIfPresent(
+                            VolumeOption.STRICT_READS,
+                            strictReads.map(text -> onOrOff(volume, "--strict-reads", text)))
+                    .withIfPresent(VolumeOption.STRIPES, stripes);
         }
     }
 

@@ -112,6 +112,13 @@ public final class VolumeCommands {
         Optional<String> pool = Optional.empty();
 
         @Option(
+                names = "--near",
+                paramLabel = "NODE",
+                description =
+                        "Prefer placement groups that this node leads, then those with a replica on it.")
+        Optional<String> near = Optional.empty();
+
+        @Option(
                 names = "--attach",
                 paramLabel = "GATEWAY",
                 description = "Also attach it at this gateway, and print its NBD URIs.")
@@ -153,6 +160,7 @@ public final class VolumeCommands {
                         wanted,
                         Optional.empty(),
                         pool,
+                        near,
                         options.change());
             } catch (IllegalArgumentException e) {
                 throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e)

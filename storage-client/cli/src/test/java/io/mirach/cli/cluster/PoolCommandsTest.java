@@ -28,6 +28,7 @@ class PoolCommandsTest extends CliOnFakeServer {
                         Optional.empty(),
                         8,
                         true,
+                        Optional.of(4),
                         true,
                         Optional.empty(),
                         Optional.of(2L << 30),
@@ -43,15 +44,17 @@ class PoolCommandsTest extends CliOnFakeServer {
                                         "--replicas=5",
                                         "--failure-domain=zone",
                                         "--placement-groups=auto",
+                                        "--stripes=4",
                                         "--max-bytes=none")
                                 .out())
-                .containsPattern("fast +nvme +5 +zone .* 1 GiB +2 GiB");
+                .containsPattern("fast +nvme +5 +zone +- +8 +4 .* 1 GiB +2 GiB");
         assertThat(sent().replace("\"", ""))
                 .contains(
                         "replicas:5",
                         "deviceClass:nvme",
                         "domain:ZONE",
                         "placementGroups:0",
+                        "stripes:4",
                         "maxBytes:-1");
     }
 
@@ -61,6 +64,7 @@ class PoolCommandsTest extends CliOnFakeServer {
                 List.of("--replicas=4", "--class=A B", "--placement-groups=0", "--max-bytes=x")) {
             assertThat(run("pool", "create", "fast", option).err()).contains("INVALID_ARGUMENT");
         }
+        assertThat(run("pool", "set", "fast", "--stripes=65").err()).contains("from 1 to 64");
         assertThat(run("pool", "set", "fast").err()).contains("nothing to set");
         assertThat(server.calls()).isEmpty();
     }

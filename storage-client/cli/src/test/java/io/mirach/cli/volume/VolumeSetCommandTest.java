@@ -76,4 +76,18 @@ class VolumeSetCommandTest extends CliOnFakeServer {
         assertThat(run.err()).startsWith("error: INVALID_ARGUMENT: ").contains("remedy: ");
         assertThat(server.received()).isEmpty();
     }
+
+    @Test
+    void stripesAreANumberUpTo64OrAuto() {
+        server.on("POST /v1/volumes/vm1/settings", free());
+        for (String wrong : new String[] {"0", "65", "-1", "all"}) {
+            assertThat(run("volume", "set", "vm1", "--stripes=" + wrong).err())
+                    .contains("from 1 to 64");
+        }
+        run("volume", "set", "vm1", "--stripes=64");
+        run("volume", "set", "vm1", "--stripes=auto");
+        assertThat(server.received())
+                .extracting(sent -> sent.body().orElseThrow().path("stripes").toString())
+                .containsExactly("64", "0");
+    }
 }

@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param leadingZone where its groups are led, if they can be
  * @param placementGroups how many it has
  * @param followsDisks whether it gets more groups as disks are added
+ * @param stripes how many groups a new volume lies in; empty if that is automatic
  * @param ready whether volumes can be created in it
  * @param maxBytes the quota on the sum of the volumes' sizes: the pool's, or for a tenant that of
  *     its project in this pool
@@ -28,6 +29,7 @@ public record PoolView(
         Optional<String> leadingZone,
         int placementGroups,
         boolean followsDisks,
+        Optional<Integer> stripes,
         boolean ready,
         Optional<Long> maxBytes,
         Optional<Long> totalBytes,

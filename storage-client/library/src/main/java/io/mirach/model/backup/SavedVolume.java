@@ -8,6 +8,7 @@ import io.mirach.model.IoLimits;
 import io.mirach.model.OptionsReader;
 import io.mirach.model.Pool;
 import io.mirach.model.RecoveredHead;
+import io.mirach.model.Stripes;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
@@ -36,6 +37,8 @@ public record SavedVolume(
         // Backups hold plaintext under a key of their own.
         options = VolumeKey.replace(options, Optional.empty());
         options = RecoveredHead.without(Doubt.replace(options, Optional.empty()));
+        // Like the extent size, it is left to the restoring cluster, whose level may lack it.
+        options = options.with(VolumeOption.STRIPES, Stripes.AUTO);
         encrypted = encrypted.filter(is -> is);
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);

@@ -7,6 +7,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
+import io.mirach.model.Stripes;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeName;
@@ -14,6 +15,7 @@ import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.volume.NewSlots;
 import io.mirach.server.admin.volume.SealTurns;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Follower;
@@ -28,16 +30,16 @@ public final class FollowerAdmin {
     static final long SEAL_MS = 10_000;
 
     private final BackupDesk desk;
-    private final Function<String, List<PlacementGroupId>> slots;
+    private final Function<NewSlots.Request, List<PlacementGroupId>> slots;
     private final Function<String, Optional<VolumeKey>> keys;
 
     /**
-     * @param slots for a new volume, by its pool
+     * @param slots for a new volume
      * @param keys for a new volume, by its project
      */
     public FollowerAdmin(
             BackupDesk desk,
-            Function<String, List<PlacementGroupId>> slots,
+            Function<NewSlots.Request, List<PlacementGroupId>> slots,
             Function<String, Optional<VolumeKey>> keys) {
         this.keys = keys;
         this.desk = desk;
@@ -131,10 +133,15 @@ public final class FollowerAdmin {
                 existing.isPresent()
                         ? List.of()
                         : slots.apply(
-                                poolFor(
-                                        backup.volume(),
-                                        pool,
-                                        Layout.of(desk.leader().readyImage()))),
+                                new NewSlots.Request(
+                                        name,
+                                        poolFor(
+                                                backup.volume(),
+                                                pool,
+                                                Layout.of(desk.leader().readyImage())),
+                                        backup.volume().sizeBytes(),
+                                        Stripes.AUTO,
+                                        Optional.empty())),
                 key);
     }
 

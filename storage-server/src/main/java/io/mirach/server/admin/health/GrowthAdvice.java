@@ -12,6 +12,7 @@ import io.mirach.model.Slot;
 import io.mirach.model.Volume;
 import io.mirach.server.admin.pool.PoolSpace;
 import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.Widths;
 import io.mirach.server.store.space.FreeSpace;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -82,7 +83,9 @@ final class GrowthAdvice {
 
     private void judgeSize(Pool pool, List<PlacementGroup> groups, long usualDiskBytes) {
         List<PlacementGroup> large = above(groups, LARGE_PART * usualDiskBytes);
-        if (!large.isEmpty()) {
+        // Rebalancing leaves these as they are, and splits them once there are other disks.
+        boolean isHarmless = pool.fixedGroups().isEmpty() && Widths.haveTheSameDisks(groups);
+        if (!large.isEmpty() && !isHarmless) {
             outgrown(
                     pool,
                     "in pool "

@@ -145,6 +145,7 @@ public record PoolAdmin(MetaLeader leader, NodeObservations seen, Outlook outloo
                 pool.leadingZone(),
                 PoolSpace.groups(image, pool).size(),
                 pool.fixedGroups().isEmpty(),
+                pool.stripes(),
                 states(image, pool).contains(PlacementGroup.State.ACTIVE),
                 tenant.isPresent()
                         ? image.project(tenant.get()).quota().maxBytesIn(pool.name())

@@ -11,10 +11,12 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Pool;
+import io.mirach.model.Stripes;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
@@ -111,7 +113,13 @@ public final class VolumeAdmin {
                 request.name(),
                 request.sizeBytes(),
                 request.extentBytes(),
-                slots.in(request.pool().orElse(Pool.DEFAULT)),
+                slots.choose(
+                        new NewSlots.Request(
+                                request.name(),
+                                request.pool().orElse(Pool.DEFAULT),
+                                request.sizeBytes(),
+                                request.options().find(VolumeOption.STRIPES).orElse(Stripes.AUTO),
+                                request.near())),
                 clock.millis(),
                 VolumeKey.replace(VolumeOptions.DEFAULT.with(request.options()), key),
                 labels,

@@ -155,6 +155,19 @@ class PlacementHealthTest {
     }
 
     @Test
+    void aLargeGroupMattersOnlyOnceThereAreOtherDisks() {
+        form(3, Optional.empty());
+        cluster.bytesOfGroup.put(
+                cluster.image().placementGroups().get(new PlacementGroupId(1)).raftGroupId(),
+                30 * GIB);
+        assertThat(advice(Layout.Levelling.ON)).isEmpty();
+
+        cluster.add("", "", "default", DISK);
+        cluster.settle();
+        assertThat(advice(Layout.Levelling.ON)).contains("a quarter");
+    }
+
+    @Test
     void whatLeavesDisksIdleIsTold() {
         form(9, Optional.of(3));
         cluster.add("", "", "nvme", DISK);

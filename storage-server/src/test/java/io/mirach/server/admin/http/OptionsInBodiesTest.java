@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.VolumeSettings;
+import io.mirach.protocol.ErrorCode;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -36,5 +37,14 @@ class OptionsInBodiesTest {
                 .hasMessageContaining("'options' is unknown");
         assertThatThrownBy(() -> read("{'strictReads':[]}", VolumeSettings.class))
                 .hasMessageContaining("the field 'strictReads' needs true or false");
+    }
+
+    @Test
+    void stripesOutOfRangeAreRefused() {
+        for (int stripes : new int[] {-1, 65}) {
+            assertThatThrownBy(() -> read("{'stripes':" + stripes + "}", VolumeSettings.class))
+                    .hasFieldOrPropertyWithValue("code", ErrorCode.INVALID_ARGUMENT)
+                    .hasMessageContaining("from 1 to 64");
+        }
     }
 }

@@ -2,21 +2,27 @@ package io.mirach.server.admin.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.mirach.admin.AdminClient;
 import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.PgView;
+import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.pool.CreatePoolRequest;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.admin.pool.PoolSettings;
 import io.mirach.admin.pool.PoolView;
 import io.mirach.model.Layout;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOption;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.InProcessCluster;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,5 +98,73 @@ class PoolIT {
             assertThat(cluster.admin().status().levelling().orElseThrow().state())
                     .isEqualTo(Layout.Levelling.PAUSED);
         }
+    }
+
+    @Test
+    void volumesGetTheirStripesAndTheirNode(@TempDir Path folder) throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
+            cluster.startAll();
+            cluster.init();
+            cluster.awaitHealthy();
+            AdminClient admin = cluster.admin();
+            var pool = new CreatePoolRequest("narrow", 3, groups(3).withStripes(1));
+            assertThat(new PoolClient(admin).create(pool).stripes()).contains(1);
+
+            // Each node leads one of the groups.
+            await().atMost(Duration.ofMinutes(1))
+                    .until(
+                            () ->
+                                    admin.placementGroups().stream()
+                                                    .filter(
+                                                            group ->
+                                                                    group.pool()
+                                                                            .equals(
+                                                                                    Optional.of(
+                                                                                            "narrow")))
+                                                    .flatMap(group -> group.leader().stream())
+                                                    .distinct()
+                                                    .count()
+                                            == 3);
+            // Backwards, since without a node the first group comes first.
+            for (PgView group :
+                    admin.placementGroups().stream()
+                            .sorted(Comparator.comparing(PgView::id).reversed())
+                            .toList()) {
+                if (group.pool().equals(Optional.of("narrow"))) {
+                    assertThat(
+                                    admin.createVolume(near("v" + group.id(), group.leader()))
+                                            .placementGroups())
+                            .containsExactly(group.id());
+                }
+            }
+            refused(
+                    ErrorCode.NO_SUCH_NODE,
+                    () -> admin.createVolume(near("db", Optional.of("nobody"))));
+            assertThat(
+                            admin.createVolume(near("db", Optional.empty()).withStripes(2))
+                                    .placementGroups())
+                    .hasSize(2);
+
+            admin.changeVolume(
+                    "db",
+                    new VolumeSettings(
+                            Optional.empty(),
+                            Optional.empty(),
+                            VolumeOptions.Change.NONE.with(VolumeOption.STRIPES, 3)));
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> admin.volume("db").placementGroups().size() == 3);
+        }
+    }
+
+    private static CreateVolumeRequest near(String name, Optional<String> node) {
+        return new CreateVolumeRequest(
+                name,
+                1 << 20,
+                0,
+                VolumeLabels.NONE,
+                Optional.empty(),
+                Optional.of("narrow"),
+                node,
+                VolumeOptions.Change.NONE);
     }
 }
