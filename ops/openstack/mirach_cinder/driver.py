@@ -16,7 +16,7 @@ from mirach_cinder.api import Api, Json, MirachError, route, tolerating
 from mirach_cinder.hosts import HostOrders, check_connector, remove_lock
 from mirach_cinder.limits import limits_of
 from mirach_cinder.moves import move, refuse_if_moving
-from mirach_cinder.pools import DEFAULT_POOL, host_in, pool_of, settle_pool
+from mirach_cinder.pools import DEFAULT_POOL, host_in, pool_of, settle_pool, stripes_of
 
 LOG = log.getLogger(__name__)
 
@@ -68,7 +68,7 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
     # Volumes. Their name is volume.name, never the id: after a migration the two differ.
 
     def create_volume(self, volume: objects.Volume) -> None:
-        self._create(volume, route("volumes"), {}, source="")
+        self._create(volume, route("volumes"), stripes_of(volume.volume_type_id), source="")
 
     def create_volume_from_snapshot(self, volume: objects.Volume, snapshot: objects.Snapshot) -> None:
         refuse_if_moving(self._api, snapshot.volume_name)

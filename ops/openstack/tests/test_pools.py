@@ -52,6 +52,13 @@ def test_a_type_without_a_pool_gets_the_default_wherever_it_was_scheduled(cloud,
     assert {db.volume_get(cloud.context, each.id).host for each in (empty, of_image)} == {HOST + "#default"}
 
 
+def test_a_type_sets_the_stripes(cloud, driver, shown):
+    striped, wrong = (type_with(cloud, **{"mirach:stripes": text}) for text in ("1", "65"))
+    assert shown(cloud.volume(volume_type_id=striped.id))["stripes"] == 1
+    with pytest.raises(exception.InvalidVolumeType, match="from 1 to 64"):
+        driver.create_volume(cloud.volume_record(volume_type_id=wrong.id))
+
+
 def test_no_clone_crosses_pools(cloud, driver, shown):
     fast = type_with(cloud, pool_name="fast")
     source, stray = cloud.volume(volume_type_id=fast.id), cloud.volume_record()

@@ -37,6 +37,7 @@ sub disk ($name, %tags) {
 no warnings 'redefine';
 local *HTTP::Tiny::_request = sub ($http, $method, $url, $request) {
     push @changes, [$url, decode_json($request->{content})] if $method eq 'POST';
+    return { status => 404, content => '{"code": "NO_SUCH_NODE"}' } if ($request->{content} // '') =~ /"near":"diskless"/;
     if ($method eq 'DELETE') {
         push @changes, $url =~ m{/hosts/} ? 'fence' : 'delete';
         shift $volume->{hosts}->@*;
@@ -117,5 +118,13 @@ $plugin->status('s', $scfg);
 is_deeply [map { $_->[0] =~ m{/s\.(.*)/settings} } @changes], [qw(vm-101-disk-0 vm-101-disk-1)], 'a cluster claims what its guests use';
 put("$pve/.members", '{"nodename": "single", "cluster": {"name": "founded"}}');
 is PVE::Storage::Custom::Mirach::Cluster::lasting_cluster_id(), $changes[0][1]{labels}{tags}{'pve-cluster'}, 'and keeps its id';
+
+for (['Pve1', 'pve1'], ['diskless', 'diskless', undef]) {
+    my ($node, @near) = @$_;
+    put("$pve/.members", encode_json({ nodename => $node }));
+    @changes = ();
+    $plugin->alloc_image('s', { %$scfg, 'mirach-stripes' => '8' }, 100, 'raw', 'vm-100-disk-0', 1024);
+    is_deeply [map { [$_->[1]->@{qw(near stripes)}] } @changes], [map { [$_, 8] } @near], "a new disk of $node is near it if it can be";
+}
 
 done_testing;

@@ -12,7 +12,7 @@ use List::Util qw(all any first max min);
 use Time::HiRes qw(sleep time);
 
 use PVE::Storage::Custom::Mirach::Api qw($PATIENCE_SECONDS $ROOT abortable call first_line mirach set_link);
-use PVE::Storage::Custom::Mirach::Cluster qw(cluster_id has_settled_guest lasting_cluster_id node_of used_disks);
+use PVE::Storage::Custom::Mirach::Cluster qw(cluster_id has_settled_guest lasting_cluster_id node_of own_node used_disks);
 use PVE::Storage::Custom::Mirach::Streams qw(volume_export volume_import);
 
 use parent qw(PVE::Storage::Plugin);
@@ -46,6 +46,12 @@ sub properties (@) {
         'mirach-ca-file' => { type => 'string', description => "Holds the cluster's CA, in PEM." },
         # All plug-ins share the names of properties, and RBD's defines `pool`.
         'mirach-pool' => { type => 'string', description => 'The pool of the disks.', default => 'default' },
+        'mirach-stripes' => {
+            type => 'integer',
+            description => 'The least number of placement groups that a new disk lies in.',
+            minimum => 1,
+            maximum => 64,
+        },
     };
 }
 
@@ -54,6 +60,7 @@ sub options (@) {
         'mirach-endpoints' => {},
         # Fixed, since a clone lies in the pool of its template.
         'mirach-pool' => { optional => 1, fixed => 1 },
+        'mirach-stripes' => { optional => 1 },
         map { $_ => { optional => 1 } } qw(mirach-token-file mirach-ca-file content format nodes shared disable bwlimit),
     };
 }
@@ -273,7 +280,12 @@ sub alloc_image ($class, $storeid, $scfg, $vmid, $fmt, $name, $kib) {
     $class->parse_volname($name);
     my %volume = (name => volume_name($storeid, $name), sizeBytes => volume_bytes($kib * 1024), pool => pool($scfg));
     my %tags = ('pve-storage' => $storeid, cluster_tag(), name_tag($storeid, $name));
-    call($scfg, POST => 'volumes', { %volume, labels => { tags => \%tags } });
+    $volume{labels} = { tags => \%tags };
+    $volume{stripes} = 0 + $scfg->{'mirach-stripes'} if $scfg->{'mirach-stripes'};
+    # This host may be no storage node, and 0.6.0 does not know the field.
+    my ($node, $far) = (lc own_node(), [qw(NO_SUCH_NODE INVALID_ARGUMENT)]);
+    my $near = $node && call($scfg, POST => 'volumes', { %volume, near => $node }, unless => $far);
+    call($scfg, POST => 'volumes', \%volume) if !$near;
     return $name;
 }
 

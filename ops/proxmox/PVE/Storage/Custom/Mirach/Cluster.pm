@@ -9,7 +9,7 @@ use Exporter qw(import);
 use JSON::PP qw(decode_json);
 use List::Util qw(first);
 
-our @EXPORT_OK = qw(cluster_id has_settled_guest lasting_cluster_id node_of used_disks);
+our @EXPORT_OK = qw(cluster_id has_settled_guest lasting_cluster_id node_of own_node used_disks);
 
 # Where it is mounted, for tests.
 our $FOLDER = '/etc/pve';
@@ -21,6 +21,8 @@ my sub contents ($file) {
 }
 
 my sub members () { return decode_json(contents("$FOLDER/.members") || '{}') }
+
+sub own_node () { return members()->{nodename} // '' }
 
 # Tells this cluster from others. Empty until it has tagged its first disk.
 sub cluster_id () { return (contents("$FOLDER/mirach-id") =~ /(\S+)/)[0] // '' }

@@ -2,6 +2,7 @@ package io.mirach.ops.csi.controller;
 
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Pool;
+import io.mirach.model.Stripes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,8 +13,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** What a storage class and the provisioner say of a new volume. */
-record Parameters(IoLimitsChange limits, Map<String, String> tags, String pool) {
+record Parameters(IoLimitsChange limits, Map<String, String> tags, String pool, int stripes) {
     private static final String POOL = "pool";
+    private static final String STRIPES = "stripes";
     private static final String BACKUP = "backup";
     private static final String OF_KUBERNETES = "csi.storage.k8s.io/";
     private static final List<String> LIMITS =
@@ -29,7 +31,8 @@ record Parameters(IoLimitsChange limits, Map<String, String> tags, String pool) 
 
     /** Fails with an IllegalArgumentException. Each limit is named, so a clone inherits none. */
     static Parameters of(Map<String, String> given) {
-        requireKnown(given, Stream.concat(Stream.of(POOL, BACKUP), LIMITS.stream()).toList());
+        requireKnown(
+                given, Stream.concat(Stream.of(POOL, STRIPES, BACKUP), LIMITS.stream()).toList());
         List<Optional<Long>> limits =
                 LIMITS.stream()
                         .map(key -> Optional.of(number(key, given.getOrDefault(key, "0"))))
@@ -46,7 +49,8 @@ record Parameters(IoLimitsChange limits, Map<String, String> tags, String pool) 
                         limits.get(3),
                         Optional.empty()),
                 tags,
-                Pool.checkName(POOL, given.getOrDefault(POOL, Pool.DEFAULT)));
+                Pool.checkName(POOL, given.getOrDefault(POOL, Pool.DEFAULT)),
+                Stripes.parse(given.getOrDefault(STRIPES, "auto")));
     }
 
     /** Of a volume attributes class. Fails with an IllegalArgumentException. */

@@ -64,7 +64,8 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
             String source,
             VolumeLabels labels,
             IoLimitsChange limits,
-            String pool) {}
+            String pool,
+            int stripes) {}
 
     CreateVolumeResponse create(io.mirach.ops.csi.wire.CreateVolumeRequest request)
             throws InterruptedException {
@@ -113,7 +114,8 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                             Math.min(DEFAULT_BYTES, sizes.mostBytes() / Block.BYTES * Block.BYTES));
         }
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, tags);
-        return new Wish(sizes, floorBytes, source, labels, parameters.limits(), pool);
+        return new Wish(
+                sizes, floorBytes, source, labels, parameters.limits(), pool, parameters.stripes());
     }
 
     private static String source(VolumeContentSource source) {
@@ -183,13 +185,14 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
         if (wish.source().isEmpty()) {
             return client.createVolume(
                     new CreateVolumeRequest(
-                            name,
-                            wish.sizes().smallest(wish.floorBytes()),
-                            0,
-                            wish.labels(),
-                            Optional.of(wish.limits()),
-                            Optional.of(wish.pool()),
-                            VolumeOptions.Change.NONE));
+                                    name,
+                                    wish.sizes().smallest(wish.floorBytes()),
+                                    0,
+                                    wish.labels(),
+                                    Optional.of(wish.limits()),
+                                    Optional.of(wish.pool()),
+                                    VolumeOptions.Change.NONE)
+                            .withStripes(wish.stripes()));
         }
         Optional<SnapshotName> snapshot = SnapshotName.parse(wish.source());
         String parent = snapshot.map(SnapshotName::volume).orElse(wish.source());
