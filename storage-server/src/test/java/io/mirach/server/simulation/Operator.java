@@ -18,7 +18,9 @@ import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Pool;
 import io.mirach.model.Replica;
+import io.mirach.model.Slot;
 import io.mirach.model.StorageNode;
+import io.mirach.model.Stripes;
 import io.mirach.model.Volume;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.SimulatedApi;
@@ -145,6 +147,10 @@ final class Operator {
     }
 
     void createPool() {
+        int stripes =
+                cluster.level().inForce() >= Stripes.LEVEL
+                        ? world.oneOf(List.of(1, Slot.COUNT))
+                        : Stripes.AUTO;
         cluster.order(
                 "create a pool",
                 api ->
@@ -153,7 +159,8 @@ final class Operator {
                                         new CreatePoolRequest(
                                                 SECOND_POOL,
                                                 world.oneOf(List.of(3, LARGEST_GROUP)),
-                                                groups(world.random().nextInt(1, 3)))));
+                                                groups(world.random().nextInt(1, 3))
+                                                        .withStripes(stripes))));
     }
 
     boolean hasSecondPool() {

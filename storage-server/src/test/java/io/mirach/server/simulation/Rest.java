@@ -10,6 +10,7 @@ import io.mirach.model.Pool;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.Slot;
 import io.mirach.model.SlotBits;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
@@ -34,6 +35,7 @@ import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.format.SlotState;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -77,7 +79,9 @@ final class Rest {
     }
 
     static boolean awaitsMoves(MetaState state) {
-        return !state.moves().poolChanges().isEmpty()
+        ClusterImage map = state.image().orElseThrow();
+        return map.volumes().striped().anyMatch(volume -> !hasItsStripes(map, volume))
+                || !state.moves().poolChanges().isEmpty()
                 || !state.moves().retirement().groups().isEmpty();
     }
 
@@ -176,6 +180,14 @@ final class Rest {
                     "an admission is under way",
                     volume.name());
         }
+        map.volumes()
+                .striped()
+                .forEach(
+                        volume ->
+                                require(
+                                        hasItsStripes(map, volume),
+                                        volume.name() + " lacks its stripes",
+                                        SlotBits.counts(volume)));
         SlotMoves moves = cluster.model.state().moves();
         require(
                 moves.underWay().isEmpty() && !awaitsMoves(cluster.model.state()),
@@ -196,6 +208,17 @@ final class Rest {
         if (unfinished.isEmpty()) {
             map.placementGroups().values().forEach(this::compareWithMap);
         }
+    }
+
+    private static boolean hasItsStripes(ClusterImage map, Volume volume) {
+        long groups =
+                map.placementGroups().values().stream()
+                        .filter(group -> group.poolName().equals(map.poolOf(volume)))
+                        .count();
+        long width = Math.min(volume.stripes(), groups);
+        Collection<Integer> slots = SlotBits.counts(volume).values();
+        return slots.size() >= width
+                && Collections.max(slots) <= Math.ceil(Slot.COUNT * 4.0 / 3 / width);
     }
 
     private void lookAt(String name, UUID raftGroup, ReplicaSet set, int wanted) {

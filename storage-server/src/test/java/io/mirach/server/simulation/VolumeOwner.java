@@ -17,9 +17,11 @@ import io.mirach.admin.move.MoveVolumeRequest;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Layout;
 import io.mirach.model.Protection;
+import io.mirach.model.Slot;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.SnapshotSchedule;
+import io.mirach.model.Stripes;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOption;
@@ -161,8 +163,17 @@ final class VolumeOwner {
                         VolumeLabels.NONE,
                         Optional.empty(),
                         Optional.of(pool),
-                        VolumeOptions.Change.NONE);
+                        Optional.of(world.oneOf(cluster.nodes).name())
+                                .filter(any -> world.chance(0.3)),
+                        anyStripes(0.7));
         keyed("create " + request.name(), (api, key) -> api.volumes().create(request, key));
+    }
+
+    private VolumeOptions.Change anyStripes(double chance) {
+        return cluster.level().inForce() >= Stripes.LEVEL && world.chance(chance)
+                ? VolumeOptions.Change.NONE.with(
+                        VolumeOption.STRIPES, world.oneOf(List.of(1, 1, 2, Slot.COUNT, Slot.COUNT)))
+                : VolumeOptions.Change.NONE;
     }
 
     private void snapshot(Volume volume) {
@@ -349,8 +360,7 @@ final class VolumeOwner {
                                         Optional.empty(),
                                         Map.of("tag", cluster.newName("t")),
                                         List.of())),
-                        VolumeOptions.Change.NONE.with(
-                                VolumeOption.STRICT_READS, world.chance(0.5)));
+                        anyStripes(0.3).with(VolumeOption.STRICT_READS, world.chance(0.5)));
         sender.order("set " + volume.name(), api -> api.volumes().change(named(volume), settings));
     }
 

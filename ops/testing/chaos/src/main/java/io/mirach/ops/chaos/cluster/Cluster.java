@@ -13,6 +13,7 @@ import io.mirach.admin.VerificationView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.cli.CliClock;
 import io.mirach.client.cipher.SectorCipher;
+import io.mirach.model.Stripes;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;
 import io.mirach.model.VolumeLabels;
@@ -346,17 +347,24 @@ public final class Cluster implements AutoCloseable {
                                 .allMatch(group -> group.state() == PgView.Condition.HEALTHY));
     }
 
+    /** In all groups of its pool. */
     public void createVolume(String name, long sizeBytes, int extentBytes)
+            throws InterruptedException {
+        createVolume(name, sizeBytes, extentBytes, Stripes.AUTO);
+    }
+
+    public void createVolume(String name, long sizeBytes, int extentBytes, int stripes)
             throws InterruptedException {
         admin.createVolume(
                 new CreateVolumeRequest(
-                        name,
-                        sizeBytes,
-                        extentBytes,
-                        VolumeLabels.NONE,
-                        Optional.empty(),
-                        zoned ? Optional.of(ZonedPool.NAME) : Optional.empty(),
-                        VolumeOptions.Change.NONE));
+                                name,
+                                sizeBytes,
+                                extentBytes,
+                                VolumeLabels.NONE,
+                                Optional.empty(),
+                                zoned ? Optional.of(ZonedPool.NAME) : Optional.empty(),
+                                VolumeOptions.Change.NONE)
+                        .withStripes(stripes));
         await(
                 "volume " + name + " to be known to every placement group",
                 () -> admin.volume(name).state() == Volume.State.AVAILABLE);

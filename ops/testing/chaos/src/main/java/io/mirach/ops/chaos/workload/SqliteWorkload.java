@@ -49,7 +49,7 @@ public final class SqliteWorkload implements GatewayWorkload {
 
     @Override
     public void start() throws InterruptedException {
-        cluster.createVolume(VOLUME, VOLUME_BYTES, EXTENT_BYTES);
+        cluster.createVolume(VOLUME, VOLUME_BYTES, EXTENT_BYTES, 1);
         gateway.start();
         cluster.await("the gateway to answer", gateway::isListening);
         disk.format();
