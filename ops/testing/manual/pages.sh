@@ -59,6 +59,9 @@ volume_pages() {
     run 'volume create vm1'
     volumes vm1
     run 'volume resize'
+    run 'volume create video'
+    run 'volume create vm4'
+    for name in video vm4; do ask "volumes/$name?now=true" -X DELETE; done
     before 'mirach trash purge' 'volumes vm1; ask volumes/vm1 -X DELETE'
     run 'trash ls'
     volumes vm1 golden
