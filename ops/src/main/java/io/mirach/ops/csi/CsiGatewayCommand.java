@@ -99,9 +99,10 @@ final class CsiGatewayCommand implements Callable<Integer> {
                             ErrorCode.INVALID_CONFIG, "cannot write " + file + ": " + e, e)
                     .withRemedy("make that folder writable for this user");
         }
-        return MirachCli.commandLine(context, MirachCli.installed())
+        String[] words = {"gateway", "start", "--config", file.toString()};
+        return MirachCli.commandLineFor(words, context, MirachCli.installed())
                 .setOut(spec.commandLine().getOut())
                 .setErr(spec.commandLine().getErr())
-                .execute("gateway", "start", "--config", file.toString());
+                .execute(words);
     }
 }

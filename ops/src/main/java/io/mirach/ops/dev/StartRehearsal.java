@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
-import picocli.CommandLine;
 
 /**
  * Does once, in this JVM, what nodes, the gateway and commands do when they start: a dev cluster
@@ -113,6 +112,8 @@ public final class StartRehearsal {
         for (String[] question :
                 new String[][] {
                     {"--help"},
+                    // Loads every command.
+                    {"completion"},
                     {"status"},
                     {"status", "-o", "json"},
                     {"df"},
@@ -126,6 +127,7 @@ public final class StartRehearsal {
                 }) {
             command(question);
         }
+        TlsRehearsal.run(folder.resolve("tls"), login -> command(login, "volume", "ls"));
         openConsole();
         command(
                 "bench",
@@ -147,24 +149,22 @@ public final class StartRehearsal {
     }
 
     private int command(String... words) {
-        return commandLine().execute(words);
+        return command(Map.of(CliContext.ENDPOINT_VARIABLE, settings.endpoints()), words);
+    }
+
+    private int command(Map<String, String> environment, String... words) {
+        CliContext context =
+                new CliContext(environment, folder, false, clock, InputStream.nullInputStream());
+        return MirachCli.commandLineFor(words, context, MirachCli.installed())
+                .setOut(out)
+                .setErr(out)
+                .execute(words);
     }
 
     private void inBackground(String... words) {
         Thread thread = new Thread(() -> command(words), String.join(" ", words));
         thread.setDaemon(true);
         thread.start();
-    }
-
-    private CommandLine commandLine() {
-        CliContext context =
-                new CliContext(
-                        Map.of(CliContext.ENDPOINT_VARIABLE, settings.endpoints()),
-                        folder,
-                        false,
-                        clock,
-                        InputStream.nullInputStream());
-        return MirachCli.commandLine(context, MirachCli.installed()).setOut(out).setErr(out);
     }
 
     private void await(BooleanSupplier condition, String what) throws InterruptedException {

@@ -256,7 +256,8 @@ class LauncherTest {
     @Test
     void eachRoleHasItsFlagsAndTheUsersComeLast() throws Exception {
         environment.put("MIRACH_JAVA_OPTS", "-Xmx2g -Dx=y");
-        assertThat(run("status").output()).contains("<-XX:TieredStopAtLevel=1>");
+        assertThat(run("status").output())
+                .contains("<-XX:TieredStopAtLevel=1>", "<-Djava.locale.providers=COMPAT>");
         String node = run("node", "start", "--config", "f").output();
         assertThat(node)
                 .containsSubsequence(
@@ -269,6 +270,8 @@ class LauncherTest {
         assertThat(run("gateway", "start").output()).contains("conf/logback.xml>");
         environment.put("JAVA_HOME", jdk("25.0.1", true).toString());
         assertThat(run("node", "start").output()).contains("<--enable-native-access=ALL-UNNAMED>");
+        // Java would print a warning.
+        assertThat(run("status").output()).doesNotContain("COMPAT");
     }
 
     @Test

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import picocli.CommandLine;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Puts commands of several modules into one tree, as {@link CommandProvider} describes. */
@@ -18,7 +19,7 @@ final class CommandTree {
     private CommandTree() {}
 
     /** The verbs that mean the same in every group, including this one. */
-    private static List<String> synonyms(String verb) {
+    static List<String> synonyms(String verb) {
         for (List<String> verbs : SYNONYMS) {
             if (verbs.contains(verb)) {
                 return verbs;
@@ -53,8 +54,24 @@ final class CommandTree {
         return visible;
     }
 
+    /** The annotation of a command, which is an instance or a class. */
+    static Command declared(Object command) {
+        return classOf(command).getAnnotation(Command.class);
+    }
+
+    static Class<?> classOf(Object command) {
+        return command instanceof Class<?> type ? type : command.getClass();
+    }
+
+    /** Adds these commands with everything below them. */
+    static void add(CommandLine parent, List<Object> commands) {
+        for (Object command : commands) {
+            add(parent, new CommandLine(command));
+        }
+    }
+
     /** Adds {@code child} below {@code parent}, or its subcommands to the one of the same name. */
-    static void add(CommandLine parent, CommandLine child) {
+    private static void add(CommandLine parent, CommandLine child) {
         String name = child.getCommandName();
         CommandLine existing = parent.getSubcommands().get(name);
         if (existing == null) {

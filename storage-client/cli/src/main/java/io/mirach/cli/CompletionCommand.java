@@ -10,10 +10,12 @@ import picocli.CommandLine.Spec;
 
 /** {@code mirach completion}. */
 @Command(
-        name = "completion",
+        name = CompletionCommand.NAME,
         description = "Print the completion script for bash or zsh.",
         footer = {"", "Example:", "  source <(mirach completion)"})
-final class CompletionCommand implements Callable<Integer>, MirachCli.SeesTheTree {
+final class CompletionCommand implements Callable<Integer> {
+    static final String NAME = "completion";
+
     @Spec CommandSpec spec;
 
     @Override

@@ -24,7 +24,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             "  mirach help exit-codes",
             "  mirach help units"
         })
-final class HelpTopicCommand implements Callable<Integer>, MirachCli.SeesTheTree {
+final class HelpTopicCommand implements Callable<Integer> {
     private static final String UNITS =
             """
             Sizes are binary: 10G, 10Gi and 10GiB all mean 10 x 2^30 bytes. The units are

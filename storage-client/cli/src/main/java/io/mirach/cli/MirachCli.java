@@ -16,7 +16,6 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -98,33 +97,25 @@ public final class MirachCli {
 
     /** The whole tree. */
     public static CommandLine commandLine(CliContext context, List<CommandProvider> providers) {
-        return tree(context, providers, commands(providers), "");
+        return tree(
+                context, providers, List.of(), (group, all, words) -> CommandTree.add(group, all));
     }
 
-    /**
-     * As much of the tree as these arguments need: to read the annotations of every command takes
-     * longer than to run most of them.
-     */
+    /** As much of the tree as these arguments need; see {@link PartialTree}. */
     public static CommandLine commandLineFor(
             String[] args, CliContext context, List<CommandProvider> providers) {
-        List<Object> all = commands(providers);
-        List<Object> named =
-                all.stream().filter(c -> args.length > 0 && isNamed(c, args[0])).toList();
-        boolean needsAll =
-                named.isEmpty() || named.stream().anyMatch(SeesTheTree.class::isInstance);
-        return tree(
-                context,
-                providers,
-                needsAll ? all : named,
-                needsAll || args.length < 2 ? "" : args[1]);
+        for (String word : args) {
+            // Picocli reads further arguments from @FILE.
+            if (word.equals(CompletionCommand.NAME) || word.startsWith("@")) {
+                return commandLine(context, providers);
+            }
+        }
+        return tree(context, providers, List.of(args), PartialTree::add);
     }
 
-    /** Marks a command that looks at the other commands. */
-    interface SeesTheTree {}
-
-    private static boolean isNamed(Object command, String name) {
-        Command declared = command.getClass().getAnnotation(Command.class);
-        return declared.name().equals(name) || List.of(declared.aliases()).contains(name);
+    /** Adds commands to a group, given the arguments that follow the group's name. */
+    private interface Growth {
+        void add(CommandLine group, List<Object> commands, List<String> words);
     }
 
     private static List<Object> commands(List<CommandProvider> providers) {
@@ -135,24 +126,21 @@ public final class MirachCli {
         return all;
     }
 
-    /**
-     * @param verb the subcommand that is going to run; empty if that is unknown
-     */
     private static CommandLine tree(
-            CliContext context, List<CommandProvider> providers, List<Object> below, String verb) {
+            CliContext context,
+            List<CommandProvider> providers,
+            List<String> words,
+            Growth growth) {
         MirachCommand root = new MirachCommand(context);
         CommandLine commands = new CommandLine(root);
-        for (Object command : below) {
-            CommandTree.add(commands, new CommandLine(command));
-        }
+        growth.add(commands, commands(providers), words);
         CommandTree.addSynonyms(commands);
         CommandLine volume = commands.getSubcommands().get("volume");
-        if (volume != null && !volume.getSubcommands().containsKey(verb)) {
-            for (Object command : commands(providers)) {
-                if (VOLUME_VERBS.stream().anyMatch(name -> isNamed(command, name))) {
-                    CommandTree.add(volume, new CommandLine(command));
-                }
-            }
+        boolean inVolume = words.size() > 1 && words.get(0).equals("volume");
+        if (volume != null && !(inVolume && volume.getSubcommands().containsKey(words.get(1)))) {
+            List<Object> verbs = commands(providers);
+            verbs.removeIf(command -> !VOLUME_VERBS.contains(CommandTree.declared(command).name()));
+            growth.add(volume, verbs, inVolume ? words.subList(1, words.size()) : words);
         }
         commands.getHelpSectionMap().remove(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING);
         commands.getHelpSectionMap()

@@ -10,9 +10,10 @@ import io.mirach.protocol.MirachException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -98,49 +99,30 @@ class CommandTreeTest {
                 .hasMessageContaining(SecondStatus.class.getName());
     }
 
-    private static Set<String> builtFor(String... args) {
+    private static CommandLine builtFor(String... args) {
         return MirachCli.commandLineFor(
-                        args,
-                        CONTEXT,
-                        CliRun.commandsAnd(() -> List.of(new MoreNodeCommands(), new Start())))
-                .getSubcommands()
-                .keySet();
+                args,
+                CONTEXT,
+                CliRun.commandsAnd(() -> List.of(new MoreNodeCommands(), new Start())));
     }
 
     @Test
     void onlyTheNamedCommandIsBuilt() {
-        assertThat(builtFor("status", "--help")).containsExactly("status");
-        assertThat(builtFor("run")).containsExactly("start", "run");
-        assertThat(builtFor("start")).containsExactly("start", "run");
-        CommandLine node =
-                MirachCli.commandLineFor(
-                                new String[] {"node", "ls"},
-                                CONTEXT,
-                                CliRun.commandsAnd(() -> List.of(new MoreNodeCommands())))
-                        .getSubcommands()
-                        .get("node");
-        assertThat(node.getSubcommands()).containsKeys("ls", "start");
+        assertThat(builtFor("status", "--help").getSubcommands()).containsOnlyKeys("status");
+        assertThat(builtFor("run").getSubcommands()).containsOnlyKeys("start", "run");
+        assertThat(builtFor("start").getSubcommands()).containsOnlyKeys("start", "run");
+        assertThat(builtFor("node", "list").getSubcommands().get("node").getSubcommands())
+                .containsOnlyKeys("ls", "list");
+        assertThat(builtFor("volume", "ls").getSubcommands().get("volume").getSubcommands())
+                .containsOnlyKeys("ls", "list");
     }
 
-    @Test
-    void whatMayNeedOtherCommandsGetsThemAll() {
-        Set<String> all =
-                MirachCli.commandLine(
-                                CONTEXT,
-                                CliRun.commandsAnd(
-                                        () -> List.of(new MoreNodeCommands(), new Start())))
-                        .getSubcommands()
-                        .keySet();
-        for (String[] args :
-                new String[][] {
-                    {},
-                    {"--help"},
-                    {"--debug", "status"},
-                    {"help", "node"},
-                    {"completion"},
-                    {"statsu"}
-                }) {
-            assertThat(builtFor(args)).as(String.join(" ", args)).isEqualTo(all);
-        }
+    @ParameterizedTest
+    @ValueSource(strings = {"--help", "--debug status", "help status", "statsu"})
+    void aCommandThatNoWordNamesIsOnlyAnOutline(String words) {
+        CommandLine node = builtFor(words.split(" ")).getSubcommands().get("node");
+        assertThat(node.getCommandSpec().usageMessage().description())
+                .containsExactly("Manage storage nodes.");
+        assertThat(node.getSubcommands()).isEmpty();
     }
 }

@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -36,7 +35,6 @@ public final class Keyring {
     /** Of a program without a state-dir: it has nothing, and gets nothing. */
     public static final Keyring NONE = new Keyring(Optional.empty());
 
-    private static final Logger LOG = LoggerFactory.getLogger(Keyring.class);
     private static final String KEY = "key.pem";
     private static final String CERTIFICATE = "certificate.pem";
     private static final String TRUST = "trust.json";
@@ -244,7 +242,11 @@ public final class Keyring {
         try {
             write(TRUST, json(next));
         } catch (MirachException e) {
-            LOG.error("Whom the cluster trusts is not kept for the next start: {}", e.getMessage());
+            // No static logger: every command loads this class, and would start logback.
+            LoggerFactory.getLogger(Keyring.class)
+                    .error(
+                            "Whom the cluster trusts is not kept for the next start: {}",
+                            e.getMessage());
         }
         trust = Optional.of(next);
         tell();

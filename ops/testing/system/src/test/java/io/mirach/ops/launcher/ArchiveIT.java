@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The class-data archive that the build has made by {@code mirach prepare}. */
 @EnabledOnOs(OS.LINUX)
@@ -48,7 +50,12 @@ class ArchiveIT {
 
     @Test
     void commandsAndNodesTakeTheirClassesFromIt() throws Exception {
-        Run help = run(Map.of("MIRACH_JAVA_OPTS", "-Xshare:on -Xlog:class+load"), "--help");
+        Run help =
+                run(
+                        Map.of("MIRACH_JAVA_OPTS", "-Xshare:on -Xlog:class+load"),
+                        "node",
+                        "start",
+                        "--help");
         assertThat(help.output()).contains("Usage: mirach");
         for (String name :
                 List.of(
@@ -59,6 +66,22 @@ class ArchiveIT {
                     .containsPattern(
                             " " + name.replace(".", "\\.") + " source: shared objects file");
         }
+    }
+
+    @Test
+    void itHasTheClassesOfARequestOverTls() throws Exception {
+        assertThat(run(Map.of("MIRACH_JAVA_OPTS", "-XX:+PrintSharedArchiveAndExit")).output())
+                .contains(
+                        "jdk.internal.net.http.common.SSLTube",
+                        "sun.security.validator.PKIXValidator");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--help", "volume ls --curl --endpoint 127.0.0.1:1"})
+    void aShortCommandStartsNoLogging(String words) throws Exception {
+        Run run = run(Map.of("MIRACH_JAVA_OPTS", "-Xlog:class+load"), words.split(" "));
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.output()).contains(" picocli.CommandLine ").doesNotContain("ch.qos.logback");
     }
 
     @Test
