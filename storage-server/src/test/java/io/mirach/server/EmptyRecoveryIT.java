@@ -62,6 +62,7 @@ class EmptyRecoveryIT {
                     Optional.empty(),
                     Optional.empty(),
                     Optional.of(1),
+                    Optional.empty(),
                     Optional.empty());
 
     @TempDir Path folder;

@@ -71,26 +71,6 @@ public record Pool(
         stripes = stripes.filter(count -> count != Stripes.AUTO);
     }
 
-    /** Without a number of stripes. */
-    public Pool(
-            String name,
-            String deviceClass,
-            int replicas,
-            Domain domain,
-            Optional<String> leadingZone,
-            Optional<Integer> fixedGroups,
-            Optional<Long> maxBytes) {
-        this(
-                name,
-                deviceClass,
-                replicas,
-                domain,
-                leadingZone,
-                fixedGroups,
-                maxBytes,
-                Optional.empty());
-    }
-
     /** The pool that a cluster begins with. */
     public static Pool first(String deviceClass, Optional<Integer> fixedGroups) {
         return new Pool(
@@ -100,6 +80,7 @@ public record Pool(
                 Domain.NODE,
                 Optional.empty(),
                 fixedGroups,
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -45,6 +45,7 @@ class FiveReplicasTest {
                         Pool.Domain.ZONE,
                         Optional.empty(),
                         Optional.of(1),
+                        Optional.empty(),
                         Optional.empty());
         cluster.log(new LayoutCommand.SetPool(Optional.empty(), pool));
         cluster.settle();

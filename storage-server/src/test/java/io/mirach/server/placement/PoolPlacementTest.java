@@ -37,6 +37,7 @@ class PoolPlacementTest {
                 domain,
                 Optional.ofNullable(leads),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -163,6 +163,7 @@ public final class SimulatedCluster {
                                 domain,
                                 Optional.empty(),
                                 Optional.of(4),
+                                Optional.empty(),
                                 Optional.empty())));
     }
 

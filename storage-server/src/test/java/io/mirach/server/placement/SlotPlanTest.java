@@ -247,7 +247,8 @@ class SlotPlanTest {
                                 other.domain(),
                                 other.leadingZone(),
                                 other.fixedGroups(),
-                                Optional.of(TIB))));
+                                Optional.of(TIB),
+                                Optional.empty())));
         cluster.settle();
         cluster.log(new MoveCommand.ChangePool(volume, "other", false, false, 0, 0));
 

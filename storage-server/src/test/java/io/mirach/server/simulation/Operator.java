@@ -179,6 +179,7 @@ final class Operator {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.of(count),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -62,6 +62,7 @@ final class StaleSurvivors {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(GROUPS),
+                        Optional.empty(),
                         Optional.empty());
         stage.order(
                 "add groups",

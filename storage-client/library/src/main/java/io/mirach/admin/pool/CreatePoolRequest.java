@@ -27,6 +27,7 @@ public record CreatePoolRequest(String name, Integer replicas, @HasDefault PoolS
                         Pool.Domain.NODE,
                         Optional.empty(),
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty()));
     }
 }

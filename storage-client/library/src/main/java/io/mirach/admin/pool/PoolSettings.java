@@ -28,17 +28,8 @@ public record PoolSettings(
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
+                    Optional.empty(),
                     Optional.empty());
-
-    /** Leaves the stripes out. */
-    public PoolSettings(
-            Optional<String> deviceClass,
-            Optional<Pool.Domain> domain,
-            Optional<String> leadingZone,
-            Optional<Integer> placementGroups,
-            Optional<Long> maxBytes) {
-        this(deviceClass, domain, leadingZone, placementGroups, maxBytes, Optional.empty());
-    }
 
     public PoolSettings withStripes(int count) {
         return new PoolSettings(

@@ -92,7 +92,8 @@ public record PoolSpace(
                                 pool.domain(),
                                 pool.leadingZone(),
                                 pool.fixedGroups(),
-                                Optional.empty()),
+                                Optional.empty(),
+                                pool.stripes()),
                         Optional.empty())
                 .freeBytes();
     }

@@ -38,6 +38,7 @@ class FollowerAdminTest {
                                 Pool.Domain.NODE,
                                 Optional.empty(),
                                 Optional.empty(),
+                                Optional.empty(),
                                 Optional.empty()));
         assertThat(FollowerAdmin.poolFor(DB, Optional.empty(), both)).isEqualTo("fast");
         assertThat(FollowerAdmin.poolFor(DB, Optional.of(Pool.DEFAULT), PLAIN))

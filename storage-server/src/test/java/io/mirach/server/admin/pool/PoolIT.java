@@ -35,6 +35,7 @@ class PoolIT {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.of(count),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -68,7 +68,15 @@ class PoolReportsTest {
     }
 
     private static Pool pool(Pool.Domain domain, Optional<String> zone, Optional<Long> maxBytes) {
-        return new Pool("default", "default", 3, domain, zone, Optional.empty(), maxBytes);
+        return new Pool(
+                "default",
+                "default",
+                3,
+                domain,
+                zone,
+                Optional.empty(),
+                maxBytes,
+                Optional.empty());
     }
 
     @Test

@@ -30,6 +30,7 @@ public final class ZonedPool {
                         Optional.of(Pool.Domain.ZONE),
                         Optional.empty(),
                         Optional.of(groups),
+                        Optional.empty(),
                         Optional.empty());
         cluster.awaitServing(1);
         new PoolClient(cluster.admin()).create(new CreatePoolRequest(NAME, REPLICAS, settings));

@@ -75,6 +75,7 @@ public final class Mover implements AutoCloseable {
                         Optional.of(like.domain()),
                         Optional.empty(),
                         Optional.of(GROUPS),
+                        Optional.empty(),
                         Optional.empty());
         pools.create(new CreatePoolRequest(SECOND, like.replicas(), settings));
         cluster.countGroups(GROUPS);
