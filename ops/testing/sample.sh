@@ -124,7 +124,7 @@ add_volumes() {
 
 add_what_level_5_has() {
     cli volume create shared --size 8MiB --tag backup=gold
-    cli volume set shared --strict-reads=on
+    ((level >= 7)) || cli volume set shared --strict-reads=on
     cli backup-store add other "$work/other-store"
     cli backup policy set gold --tag backup=gold --to other --every 1d --keep 30d
     expect "the policy has made a backup" compgen -G 'other-store/*/published/1'

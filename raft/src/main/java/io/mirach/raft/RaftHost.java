@@ -196,7 +196,7 @@ public interface RaftHost extends AutoCloseable {
      */
     void abandon(Throwable cause);
 
-    /** This host's side of the read lease: answers a peer's questions; see {@link ReadLease}. */
+    /** Answers the peers that ask whether they still lead. */
     ReadLease readLease();
 
     @Override

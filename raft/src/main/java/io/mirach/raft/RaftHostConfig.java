@@ -13,8 +13,9 @@ import java.util.UUID;
  * @param address the address that Raft listens on and peers connect to, {@code host:port}
  * @param electionTimeoutMin the shortest time without a leader before an election
  * @param electionTimeoutMax the longest
- * @param readLease how long a confirmed lease holds from the time its question was sent
- * @param readLeaseInterval how often leases are renewed
+ * @param readLease how long a leader of release 0.6.0 answers reads after a confirmation. A read
+ *     waits twice as long for one
+ * @param readLeaseInterval how often peers are asked while no read waits
  * @param maxEntryBytes a batch is closed at this size
  * @param maxEntriesInFlight entries submitted and not yet applied, per group
  * @param maxQueuedBytes commands waiting per group; beyond it they are refused with BACK_PRESSURED

@@ -6,24 +6,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The read leases of one data dir's groups. A lease belongs to (group, term). Every ~100 ms, and
- * when a read finds no lease, the leader sends each peer one message naming the groups it leads
- * with their terms; a peer that is a voter of the group and still has that term confirms. With
- * confirmations of a majority (itself included) the lease holds until send time plus the lease
- * time, on the monotonic clock. A new leader waits the lease time out before it answers, unless its
- * predecessor says that it has given its lease up. Thread-safe.
+ * Confirms the leaders of one data dir's groups. Every ~100 ms, and whenever reads wait, a leader
+ * sends each peer one message naming the groups it leads with their terms; a peer that is a voter
+ * of the group and still has that term confirms. Only a leader of release 0.6.0 takes that for a
+ * lease. Thread-safe.
  */
 public interface ReadLease {
     /** A claim to lead. */
     record Claim(UUID groupId, long term) {}
-
-    /** What a peer says of a claim by confirming it. */
-    enum Question {
-        /** It is a voter of the group, and still in that term. */
-        CURRENT,
-        /** It led in that term, and no lease of that term or an older one will ever hold again. */
-        GIVEN_UP
-    }
 
     /**
      * How claims reach other data dirs; the server gives it. Never blocks. Failing is the same as
@@ -34,9 +24,12 @@ public interface ReadLease {
          * Sends the claims of {@code from} to {@code to}; completes with the groups that {@code to}
          * confirms.
          */
-        CompletableFuture<Set<UUID>> ask(UUID from, UUID to, Question question, List<Claim> claims);
+        CompletableFuture<Set<UUID>> ask(UUID from, UUID to, List<Claim> claims);
     }
 
     /** Answers a peer's question: the groups among {@code claims} that this dir confirms. */
-    Set<UUID> confirm(UUID from, Question question, List<Claim> claims);
+    Set<UUID> confirm(UUID from, List<Claim> claims);
+
+    /** No peer runs release 0.6.0, or ever will. So new leaders need not wait for its leases. */
+    void noLeasesHold();
 }

@@ -15,7 +15,9 @@ public final class RefusedException extends RuntimeException {
     public enum Reason {
         /** This replica does not lead; see {@link #leaderHint()}. */
         NOT_LEADER,
-        /** This replica leads but may not answer yet (a new leader waits out older leases). */
+        /**
+         * This replica leads but may not answer yet (it is new, or no majority has confirmed it).
+         */
         NOT_READY,
         /** The queue of the log is full. */
         BACK_PRESSURED,

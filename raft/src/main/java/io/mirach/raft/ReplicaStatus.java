@@ -89,5 +89,10 @@ public record ReplicaStatus(
             long matchIndex,
             long lastContactMs,
             boolean needsBackfill,
-            Optional<String> distrust) {}
+            Optional<String> distrust) {
+        /** Whether it answers, and can follow by the log. */
+        public boolean isSound() {
+            return lastContactMs < IN_CONTACT_MS && !needsBackfill && distrust.isEmpty();
+        }
+    }
 }

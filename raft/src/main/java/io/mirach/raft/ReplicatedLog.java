@@ -23,7 +23,7 @@ public interface ReplicatedLog<R> {
      * the state machine {@link ReplicatedStateMachine#foresee foresees} the reply. Fails with
      * {@link RefusedException} (certainly not appended) or {@link OutcomeUnknownException} (may
      * have been, or may yet be, applied). A replica that was just elected takes commands, but holds
-     * them in its bounded queue until every older lease has ended.
+     * them in its bounded queue until it is ready.
      *
      * @throws IllegalArgumentException if the command is more than 64 KiB larger than an entry may
      *     be; it is released
@@ -41,14 +41,16 @@ public interface ReplicatedLog<R> {
 
     /**
      * Completes when this replica may answer reads from its applied state: it leads, its term's
-     * first entry is applied, every older lease has ended, and a read lease holds (or a majority
-     * confirmed just now). Completes at once when the lease holds, else on the lease thread: never
-     * block there. Fails with {@link RefusedException}. Take the read's view of the state right
-     * after: the answer is about now.
-     *
-     * @param strict trust no clock: ask a majority even when the lease holds
+     * first entry is applied, its state machine has been told so, and a majority has confirmed it
+     * since this call. Completes on the lease thread: never block there. Fails with {@link
+     * RefusedException}. Take the read's view of the state after that.
      */
-    CompletableFuture<Void> readable(boolean strict);
+    CompletableFuture<Void> readable();
+
+    /** On a leader, the other voters that answer it, and have a prefix of its log. Never blocks. */
+    default List<UUID> soundFollowers() {
+        return List.of();
+    }
 
     /**
      * Has this leader apply now what it has {@link ReplicatedStateMachine#foresee foreseen}, up to

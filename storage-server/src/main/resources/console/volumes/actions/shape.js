@@ -36,10 +36,9 @@ export const createVolume = action("Create volume", "CHANGE_VOLUMES", async () =
     },
     poolField(await poolNames()),
     { name: "tags", title: "Tags", kind: "lines", example: "env=test", hint: "Optional. One KEY=VALUE on each line." },
-    { name: "strict", title: "Strict reads", kind: "box", hint: "Slower, but safe where nodes may be suspended." },
   ],
   plan(values) {
-    const { name, strict } = values;
+    const { name } = values;
     const project = values.project === "default" ? undefined : values.project;
     const pool = values.pool === "default" ? undefined : values.pool;
     const sizeBytes = readSize(values.size);
@@ -53,9 +52,8 @@ export const createVolume = action("Create volume", "CHANGE_VOLUMES", async () =
             project,
             pool,
             tag: writeTags(tags),
-            "strict-reads": !!strict,
           }),
-          post(v1`/volumes`, { name, sizeBytes, labels, pool, strictReads: !!strict || undefined }),
+          post(v1`/volumes`, { name, sizeBytes, labels, pool }),
         ),
       ],
       done: `Created ${name}`,

@@ -30,7 +30,6 @@ export function settingsCards(volume) {
           parent && a({ href: volumeHref(parent.volume) }, parent.volume, parent.snapshot && `@${parent.snapshot}`),
         Pool: volume.pool,
         "Placement groups": count(volume.placementGroups.length),
-        Reads: volume.strictReads && "Strict",
         Created: moment(volume.createdAtMs),
         Id: String(volume.id),
       }),

@@ -191,8 +191,7 @@ class AttachAcrossMetaLeadersIT {
                 Opcode.READ,
                 () ->
                         ReadRequestCodec.encode(
-                                new ReadRequest(
-                                        group, volume.id(), epoch, volume.head(), block, 1, false),
+                                new ReadRequest(group, volume.id(), epoch, volume.head(), block, 1),
                                 ByteBufAllocator.DEFAULT));
     }
 }

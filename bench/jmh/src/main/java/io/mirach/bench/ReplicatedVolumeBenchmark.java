@@ -164,7 +164,7 @@ public class ReplicatedVolumeBenchmark {
         depth.pipeline.submitted(cluster.write(cluster.nextBlock(), 1));
     }
 
-    /** One 4 KiB read under the leader's read lease. */
+    /** One 4 KiB read under a permit. */
     @Benchmark
     public void read(Cluster cluster, Depth depth) throws Exception {
         depth.pipeline.submitted(cluster.read(cluster.nextBlock()));

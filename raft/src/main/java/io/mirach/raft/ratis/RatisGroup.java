@@ -140,8 +140,13 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
     }
 
     @Override
-    public CompletableFuture<Void> readable(boolean strict) {
-        return host.leases().readable(groupId, strict);
+    public CompletableFuture<Void> readable() {
+        return host.leases().readable(groupId);
+    }
+
+    @Override
+    public List<UUID> soundFollowers() {
+        return view.soundFollowers();
     }
 
     @Override

@@ -104,7 +104,7 @@ public final class RatisHost implements RaftHost {
     }
 
     private Instant now() {
-        return Instant.ofEpochMilli(timer.wallTimeMs());
+        return Instant.now();
     }
 
     /**
@@ -129,7 +129,7 @@ public final class RatisHost implements RaftHost {
      * Starts a host with the groups that are on its disk. Blocks until they are open.
      *
      * @param stateMachines opens the state machine of each group, on a thread that may block
-     * @param leaseChannel how this host asks its peers for read leases
+     * @param leaseChannel how this host asks its peers to confirm that it leads
      * @param failureListener told once if the host or a group stops by itself
      * @param backfillListener told of replicas that the log cannot bring up to date
      * @throws IOException if the address is taken or a group on disk cannot be opened; nothing is

@@ -188,6 +188,16 @@ final class ReplicaView {
                 || appender.status(peer).lastContactMs() > division.properties().maxRpcTimeoutMs();
     }
 
+    /** See {@link io.mirach.raft.ReplicatedLog#soundFollowers}. */
+    List<UUID> soundFollowers() {
+        return members(division.getRaftConf()).voters().stream().filter(this::isSound).toList();
+    }
+
+    private boolean isSound(UUID peer) {
+        PeerAppender appender = appenders.get(peer);
+        return appender != null && appender.sharesHistory() && appender.status(peer).isSound();
+    }
+
     /** Whether this replica leads, and a follower has yet to acknowledge an entry. */
     boolean lacks(UUID peer, long index) {
         PeerAppender appender = appenders.get(peer);

@@ -24,9 +24,10 @@ class ChosenLeaderIT {
     @TempDir Path directory;
 
     @Test
-    void successorsDoNotWaitForALeaseThatWasGivenUp() {
+    void successorsDoNotWaitOnceNoLeasesHold() {
         try (TestCluster cluster = new TestCluster(directory, 3, ChosenLeaderIT::patient)) {
             UUID group = cluster.createGroup();
+            withoutLeases(cluster);
             for (String text : List.of("one", "two", "three")) {
                 Node old = cluster.leader(group);
                 Node next = cluster.followers(group).get(0);
@@ -34,8 +35,8 @@ class ChosenLeaderIT {
                 get(old.log(group).transferLeadership(next.id));
 
                 get(next.log(group).propose(command(text)));
-                get(next.log(group).readable(false));
-                assertThat(old.log(group).readable(false)).isCompletedExceptionally();
+                get(next.log(group).readable());
+                assertThat(old.log(group).readable()).isCompletedExceptionally();
             }
             assertThat(cluster.converged(group)).containsExactly("one", "two", "three");
         }
@@ -45,13 +46,14 @@ class ChosenLeaderIT {
     void successorAnswersNothingBeforeItsStateMachineKnowsThatItLeads() {
         try (TestCluster cluster = new TestCluster(directory, 3, ChosenLeaderIT::patient)) {
             UUID group = cluster.createGroup();
+            withoutLeases(cluster);
             Node old = cluster.leader(group);
             Node next = cluster.followers(group).get(0);
             CompletableFuture<Void> heard = new CompletableFuture<>();
             next.machine(group).roleHeard = heard;
             try {
                 get(old.log(group).transferLeadership(next.id));
-                CompletableFuture<Void> read = next.log(group).readable(false);
+                CompletableFuture<Void> read = next.log(group).readable();
 
                 await().during(Duration.ofSeconds(1)).until(() -> !read.isDone());
                 heard.complete(null);
@@ -110,6 +112,10 @@ class ChosenLeaderIT {
                 .filter(node -> node != first)
                 .forEach(node -> get(node.host.createGroup(members)));
         return members;
+    }
+
+    private static void withoutLeases(TestCluster cluster) {
+        cluster.nodes.forEach(node -> node.host.readLease().noLeasesHold());
     }
 
     /** Nobody waits this lease out, and a busy machine brings no elections. */

@@ -77,7 +77,7 @@ class FailoverIT {
             failed.host.abandon(new IOException("Input/output error"));
 
             assertThat(failed.log(group).propose(command("refused"))).isCompletedExceptionally();
-            assertThat(failed.log(group).readable(false)).isCompletedExceptionally();
+            assertThat(failed.log(group).readable()).isCompletedExceptionally();
             acknowledge(cluster, group, "after");
             long logBytes = bytesOfLog(failed.logDirectory(group));
             failed.stop();
@@ -166,7 +166,7 @@ class FailoverIT {
                 commands.add(command);
                 replies.add(log.propose(command));
             }
-            CompletableFuture<Void> read = log.readable(true);
+            CompletableFuture<Void> read = log.readable();
             leader.stop();
             for (CompletableFuture<Receipt> reply : replies) {
                 assertThatThrownBy(() -> get(reply))
@@ -211,22 +211,21 @@ class FailoverIT {
     }
 
     @Test
-    void leaderWhosePeersDoNotConfirmItsLeaseAnswersNoReads() {
+    void leaderWhosePeersDoNotConfirmItAnswersNoReads() {
         try (TestCluster cluster = three()) {
             UUID group = cluster.createGroup();
             Node leader = cluster.leader(group);
             ReplicatedLog<Receipt> log = leader.log(group);
             leader.leaseAnswers = false;
-            await().atMost(Duration.ofSeconds(2)).until(() -> !log.readable(false).isDone());
-            assertThatThrownBy(() -> get(log.readable(false)))
+
+            assertThatThrownBy(() -> get(log.readable()))
                     .isInstanceOfSatisfying(
                             RefusedException.class,
                             e -> assertThat(e.reason()).isEqualTo(Reason.NOT_READY));
-            assertThatThrownBy(() -> get(log.readable(true))).isInstanceOf(RefusedException.class);
-            // Writes need no lease: a majority takes part in each.
+            // Writes need no round: a majority takes part in each.
             get(log.propose(command("c")));
             leader.leaseAnswers = true;
-            get(log.readable(false));
+            get(log.readable());
         }
     }
 
@@ -243,8 +242,7 @@ class FailoverIT {
             Node old = cluster.leader(group);
             Node next = cluster.followers(group).get(0);
             get(old.log(group).propose(command("before")));
-            // So it cannot say that it has given its lease up.
-            old.leaseAnswers = false;
+
             get(old.log(group).transferLeadership(next.id));
             long elected = System.nanoTime();
             CompletableFuture<Receipt> write = next.log(group).propose(command("after"));
@@ -430,7 +428,7 @@ class FailoverIT {
                 group -> {
                     throw new IllegalStateException("no group expected");
                 },
-                (from, to, question, claims) -> CompletableFuture.completedFuture(Set.of()),
+                (from, to, claims) -> CompletableFuture.completedFuture(Set.of()),
                 (what, cause) -> {});
     }
 

@@ -276,7 +276,7 @@ class MembershipIT extends ThreeVoters {
         private void read(Node node) {
             int before = acknowledged;
             try {
-                get(node.log(group).readable(false));
+                get(node.log(group).readable());
                 int seen = node.machine(group).commands().size();
                 reads.incrementAndGet();
                 if (seen < before) {

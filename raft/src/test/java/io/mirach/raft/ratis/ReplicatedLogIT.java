@@ -237,7 +237,7 @@ class ReplicatedLogIT {
                             assertThat(e.leaderHint()).contains(leader.id);
                         });
         assertThat(command.refCnt()).isZero();
-        assertThatThrownBy(() -> get(follower.log(group).readable(false)))
+        assertThatThrownBy(() -> get(follower.log(group).readable()))
                 .isInstanceOfSatisfying(
                         RefusedException.class,
                         e -> assertThat(e.leaderHint()).contains(leader.id));
@@ -271,9 +271,25 @@ class ReplicatedLogIT {
 
     @Test
     void readsAreAllowedOnTheLeader() {
-        get(log.readable(false));
-        get(log.readable(true));
-        assertThat(log.readable(false)).isCompleted();
+        get(log.readable());
+    }
+
+    @Test
+    void theLeaderNamesTheFollowersThatAnswerIt() {
+        get(log.propose(command("a")));
+        List<Node> followers = cluster.followers(group);
+        await().untilAsserted(
+                        () ->
+                                assertThat(log.soundFollowers())
+                                        .containsExactlyInAnyOrder(
+                                                followers.get(0).id, followers.get(1).id));
+        assertThat(followers.get(0).log(group).soundFollowers()).isEmpty();
+
+        followers.get(1).stop();
+        await().untilAsserted(
+                        () ->
+                                assertThat(log.soundFollowers())
+                                        .containsExactly(followers.get(0).id));
     }
 
     @Test
@@ -376,6 +392,6 @@ class ReplicatedLogIT {
                         RefusedException.class,
                         e -> assertThat(e.reason()).isEqualTo(Reason.NO_SUCH_GROUP));
         assertThat(late.refCnt()).isZero();
-        assertThatThrownBy(() -> get(log.readable(true))).isInstanceOf(RefusedException.class);
+        assertThatThrownBy(() -> get(log.readable())).isInstanceOf(RefusedException.class);
     }
 }

@@ -216,15 +216,14 @@ final class TestCluster implements AutoCloseable {
                 LogSpace.UNLIMITED);
     }
 
-    private CompletableFuture<Set<UUID>> ask(
-            UUID from, UUID to, ReadLease.Question question, List<ReadLease.Claim> claims) {
+    private CompletableFuture<Set<UUID>> ask(UUID from, UUID to, List<ReadLease.Claim> claims) {
         Node sender = node(from);
         Node receiver = node(to);
         RaftHost host = receiver.host;
         if (host == null || !receiver.leaseAnswers || !sender.leaseAnswers) {
             return CompletableFuture.failedFuture(new IOException("unreachable"));
         }
-        return CompletableFuture.completedFuture(host.readLease().confirm(from, question, claims));
+        return CompletableFuture.completedFuture(host.readLease().confirm(from, claims));
     }
 
     Node node(UUID id) {
@@ -274,7 +273,7 @@ final class TestCluster implements AutoCloseable {
 
     private static boolean answersReads(ReplicatedLog<Receipt> log) {
         try {
-            log.readable(false).get(2, TimeUnit.SECONDS);
+            log.readable().get(2, TimeUnit.SECONDS);
             return true;
         } catch (Exception e) {
             return false; // Leads no more, or not yet.

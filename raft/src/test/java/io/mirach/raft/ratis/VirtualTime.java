@@ -43,24 +43,14 @@ public final class VirtualTime {
         private final double rate;
         // Far from zero and soon to overflow: only differences may be used.
         private final long originNanos = Long.MAX_VALUE - Duration.ofMillis(700).toNanos();
-        private long wallStepMs;
 
         public Clock(double rate) {
             this.rate = rate;
         }
 
-        public void stepWallClock(long ms) {
-            wallStepMs += ms;
-        }
-
         @Override
         public long nanoTime() {
             return originNanos + (long) (nowNanos * rate);
-        }
-
-        @Override
-        public long wallTimeMs() {
-            return 1_700_000_000_000L + (long) (nowNanos * rate / 1e6) + wallStepMs;
         }
 
         @Override

@@ -191,7 +191,6 @@ final class AllocationQuery {
                             life.layer(),
                             range,
                             maxRuns,
-                            /* strict= */ true,
                             base.layer(),
                             OptionalLong.of(slotBits)),
                     allocator);

@@ -5,15 +5,12 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
-import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.protocol.scheduler.Scheduler;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
@@ -26,12 +23,9 @@ final class AttachmentLife extends VolumeLife {
     private final List<Consumer<IoLimits>> onLimits = new CopyOnWriteArrayList<>();
     private volatile IoLimits limits;
     private volatile Optional<FirstWrite> firstWrite = Optional.empty();
-    private volatile OptionalLong aloneSinceNanos = OptionalLong.empty();
+
     // Guarded by this.
     private boolean seenInMap;
-    private long judgedMapVersion;
-    private long admissionVersion;
-    private List<PlacementGroupId> slots = List.of();
 
     AttachmentLife(
             Attachment attachment, Volume volume, long mapVersion, Optional<DataKeys.Held> key) {
@@ -91,11 +85,6 @@ final class AttachmentLife extends VolumeLife {
     }
 
     @Override
-    OptionalLong aloneSinceNanos() {
-        return volume().strictReads() ? OptionalLong.empty() : aloneSinceNanos;
-    }
-
-    @Override
     MirachException endedByUser() {
         return new MirachException(
                 ErrorCode.NOT_ATTACHED, "volume " + volume().name() + " was detached");
@@ -103,41 +92,12 @@ final class AttachmentLife extends VolumeLife {
 
     @Override
     void learn(ClusterImage image) {
-        judgeCompany(image);
+
         revokedIn(image).ifPresent(this::revoked);
         firstWrite().ifPresent(first -> first.learn(image.accessTo(attachment.volume())));
         int users = (int) image.accessTo(attachment.volume()).held().count();
         limits = volume().limits().sharedBy(users);
         onLimits.forEach(listener -> listener.accept(limits));
-    }
-
-    private synchronized void judgeCompany(ClusterImage image) {
-        if (image.version() < judgedMapVersion) {
-            return;
-        }
-        VolumeAccess access = image.accessTo(attachment.volume());
-        List<PlacementGroupId> slotsNow = volume().slots();
-        if (!isAlone(access)) {
-            aloneSinceNanos = OptionalLong.empty();
-        } else if (aloneSinceNanos.isEmpty()
-                // A whole migration may lie between two maps.
-                || access.admissionVersion() != admissionVersion
-                || !slotsNow.equals(slots)) {
-            aloneSinceNanos = OptionalLong.of(Scheduler.nanoTime());
-        }
-        judgedMapVersion = image.version();
-        admissionVersion = access.admissionVersion();
-        slots = slotsNow;
-    }
-
-    private boolean isAlone(VolumeAccess access) {
-        return attachment.mode() == Attachment.Mode.READ_WRITE
-                && access.admitted()
-                && access.attachments().size() == 1
-                && access.attachment(attachment.epoch()).isPresent()
-                && access.migration().isEmpty()
-                // A host may write through its other path before this one hears of the takeover.
-                && access.hosts().stream().mapToInt(order -> order.paths().size()).sum() <= 1;
     }
 
     /**

@@ -4,12 +4,12 @@ import io.mirach.client.routing.ExtentMapper.Part;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;
 import io.mirach.protocol.Checksum;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.data.ReadPosition;
 import io.mirach.protocol.data.ReadReply;
 import io.mirach.protocol.data.ReadReplyCodec;
 import io.mirach.protocol.data.ReadRequest;
@@ -17,32 +17,58 @@ import io.mirach.protocol.data.ReadRequestCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Reads the parts of a range: whole blocks are asked for, each one's checksum is verified, an
- * encrypted volume's sectors are decrypted, and what was not asked for is trimmed. Thread-safe.
+ * encrypted volume's sectors are decrypted, and what was not asked for is trimmed. Under a permit,
+ * a near follower is asked first; whatever goes wrong there only sends the read to the leader.
+ * Thread-safe.
  */
 final class ReadParts {
     private final VolumeCalls calls;
     private final VolumeLife life;
+    private final HeldPermits permits;
+    private final OwnWrites ownWrites;
     private final ByteBufAllocator allocator;
 
-    ReadParts(VolumeCalls calls, ByteBufAllocator allocator) {
+    ReadParts(VolumeCalls calls, SessionState state, ByteBufAllocator allocator) {
         this.calls = calls;
         this.life = calls.life();
+        this.permits = state.permits;
+        this.ownWrites = state.ownWrites;
         this.allocator = allocator;
     }
 
     /** Exactly the part's bytes; the caller owns the buffer, which may be read-only. */
     CompletableFuture<ByteBuf> read(Part part) {
-        return calls.call(new PendingRead(part));
+        PendingRead read = new PendingRead(part);
+        PlacementGroupId id = read.placementGroup();
+        HeldPermits.InGroup group = permits.in(id);
+        Optional<CompletableFuture<ByteBuf>> nearby =
+                group.hasNearFollower() && calls.unwanted().isEmpty()
+                        ? group.readNearby(
+                                ownWrites.indexFor(part, id),
+                                position -> read.encode(id, Optional.of(position)))
+                        : Optional.empty();
+        if (nearby.isEmpty()) {
+            return calls.call(read);
+        }
+        return nearby.get()
+                .thenApply(read::decodeUnlessOvertaken)
+                .exceptionallyCompose(
+                        failure -> {
+                            group.failedNearby(failure);
+                            return calls.call(read);
+                        });
     }
 
     private final class PendingRead implements VolumeCalls.Request {
         private final Part part;
         private final BlockRange blocks;
+        // Of the last attempt.
+        private volatile boolean byPosition;
+        private volatile boolean wasOvertaken;
 
         PendingRead(Part part) {
             this.part = part;
@@ -65,31 +91,46 @@ final class ReadParts {
         }
 
         @Override
-        public OptionalLong aloneSinceNanos() {
-            return life.aloneSinceNanos();
-        }
-
-        @Override
         public ByteBuf encode() {
-            return encode(true);
+            PlacementGroupId id = placementGroup();
+            return encode(
+                    id,
+                    wasOvertaken
+                            ? Optional.empty()
+                            : permits.in(id).atLeader(ownWrites.indexFor(part, id)));
         }
 
+        /**
+         * A replica may show a write before the leader does, and a later read would then go back.
+         */
         @Override
-        public ByteBuf encodeUnderLease() {
-            return encode(false);
+        public boolean isOvertaken() {
+            if (byPosition && ownWrites.indexFor(part, placementGroup()) == OwnWrites.UNDER_WAY) {
+                wasOvertaken = true;
+                return true;
+            }
+            return false;
         }
 
-        private ByteBuf encode(boolean strict) {
-            Volume volume = life.volume();
+        private ByteBuf decodeUnlessOvertaken(ByteBuf body) {
+            if (isOvertaken()) {
+                body.release();
+                throw new MirachException(ErrorCode.CONFLICT, "a write has overtaken the read");
+            }
+            return decode(body);
+        }
+
+        private ByteBuf encode(PlacementGroupId id, Optional<ReadPosition> position) {
+            byPosition = position.isPresent();
             return ReadRequestCodec.encode(
                     new ReadRequest(
-                            volume.placementGroupOfExtent(part.extentIndex()),
-                            volume.id(),
+                            id,
+                            life.volume().id(),
                             life.epoch(),
                             life.layer(),
                             blocks.firstBlock(),
                             (int) blocks.blockCount(),
-                            strict),
+                            position),
                     // An attachment has shown its key when it was granted.
                     life.epoch().isEmpty() ? life.keyTag() : VolumeKey.NO_TAG,
                     allocator);

@@ -25,6 +25,8 @@ final class SessionState {
     final AbandonedWrites abandoned;
     final IoThrottle throttle;
     final SlotWindow[] windows = new SlotWindow[Slot.COUNT];
+    final OwnWrites ownWrites = new OwnWrites();
+    final HeldPermits permits;
     final InFlight allInFlight = new InFlight();
     final InFlight writesInFlight = new InFlight();
     volatile VolumeIo.Waits waits = VolumeIo.Waits.NONE;
@@ -34,10 +36,12 @@ final class SessionState {
     private final Set<Operation<?>> operations = ConcurrentHashMap.newKeySet();
 
     SessionState(
-            VolumeLife life,
+            VolumeCalls calls,
             MirachClientConfig config,
             EventExecutor timer,
             AtomicLong abandonedBytes) {
+        VolumeLife life = calls.life();
+        this.permits = new HeldPermits(life, calls.routing());
         this.timer = timer;
         this.config = config;
         this.budget = new ByteBudget(config.maxBytesInFlight());

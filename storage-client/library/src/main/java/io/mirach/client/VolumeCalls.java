@@ -15,7 +15,6 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +48,11 @@ final class VolumeCalls {
          */
         default ByteBuf decode(ByteBuf reply) {
             return reply;
+        }
+
+        /** Asked when a reply has come: whether it is void, so that the request is sent again. */
+        default boolean isOvertaken() {
+            return false;
         }
     }
 
@@ -96,6 +100,10 @@ final class VolumeCalls {
     Optional<MirachException> unwanted() {
         Optional<MirachException> ended = life.endedBy();
         return ended.isPresent() ? ended : requester.cancellation();
+    }
+
+    ClusterRouting routing() {
+        return routing;
     }
 
     VolumeLife life() {
@@ -148,16 +156,6 @@ final class VolumeCalls {
         }
 
         @Override
-        public OptionalLong aloneSinceNanos() {
-            return request.aloneSinceNanos();
-        }
-
-        @Override
-        public ByteBuf encodeUnderLease() {
-            return request.encodeUnderLease();
-        }
-
-        @Override
         public void leftUnsettled() {
             request.leftUnsettled();
         }
@@ -172,7 +170,10 @@ final class VolumeCalls {
         }
 
         private void answered(ClusterImage used, ByteBuf reply, Throwable failure) {
-            if (failure == null) {
+            if (failure == null && request.isOvertaken()) {
+                reply.release();
+                againIn(0);
+            } else if (failure == null) {
                 accept(used, reply);
             } else if (failure instanceof MirachException e) {
                 refused(used, e);

@@ -11,7 +11,6 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -82,11 +81,6 @@ abstract class VolumeLife {
     abstract long sizeBytes();
 
     abstract boolean readOnly();
-
-    /** Since when nobody else can write; empty if a leader has to ask a majority for each read. */
-    OptionalLong aloneSinceNanos() {
-        return OptionalLong.empty();
-    }
 
     /** What a write has to wait for; empty if it may start. */
     Optional<FirstWrite> firstWrite() {

@@ -54,7 +54,7 @@ class VolumeSession implements VolumeIo {
             ByteBufAllocator allocator,
             EventExecutor timer,
             AtomicLong abandonedBytes) {
-        this(calls, new SessionState(calls.life(), config, timer, abandonedBytes), allocator);
+        this(calls, new SessionState(calls, config, timer, abandonedBytes), allocator);
     }
 
     private VolumeSession(VolumeCalls calls, SessionState state, ByteBufAllocator allocator) {
@@ -62,8 +62,8 @@ class VolumeSession implements VolumeIo {
         this.state = state;
         this.life = calls.life();
         this.mapper = new ExtentMapper(life.volume().extentBytes());
-        this.writes = new WriteParts(calls, state.windows, allocator);
-        this.reads = new ReadParts(calls, allocator);
+        this.writes = new WriteParts(calls, state, allocator);
+        this.reads = new ReadParts(calls, state, allocator);
         this.allocations = new AllocationQuery(calls, allocator);
         this.allocator = allocator;
         this.zeroing = new Zeroing(mapper, writes, allocations, state.budget);
@@ -414,10 +414,12 @@ class VolumeSession implements VolumeIo {
         return life.closed().copy();
     }
 
-    /** Completes once nothing that has begun is on its way any more. Limits hold no longer. */
+    /**
+     * For a detach. Lifts the limits, waits for all that is on its way, and returns the permits.
+     */
     final CompletableFuture<Void> settled() {
         state.throttle.lift();
-        return state.allInFlight.barrier();
+        return state.allInFlight.barrier().thenRun(state.permits::giveBack);
     }
 
     /** Why a request is refused at once; empty if it may go on. */

@@ -7,6 +7,7 @@ import io.mirach.protocol.Checksum;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.protocol.data.WriteReplyCodec;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.WriteRequestCodec;
 import io.mirach.protocol.data.ZeroRequest;
@@ -26,14 +27,13 @@ final class WriteParts {
     private final VolumeLife life;
     private final ByteBufAllocator allocator;
     private final SlotWindow[] windows;
+    private final OwnWrites ownWrites;
 
-    /**
-     * @param windows of the attachment, one for each slot
-     */
-    WriteParts(VolumeCalls calls, SlotWindow[] windows, ByteBufAllocator allocator) {
+    WriteParts(VolumeCalls calls, SessionState state, ByteBufAllocator allocator) {
         this.calls = calls;
         this.life = calls.life();
-        this.windows = windows;
+        this.windows = state.windows;
+        this.ownWrites = state.ownWrites;
         this.allocator = allocator;
     }
 
@@ -58,6 +58,7 @@ final class WriteParts {
         windows[write.part.slot().index()].acquire(
                 sequence -> {
                     write.sequence = sequence;
+                    ownWrites.begin(write.part);
                     calls.call(write)
                             .whenComplete(
                                     (reply, failure) -> settle(write, reply, failure, settled));
@@ -68,7 +69,9 @@ final class WriteParts {
     private void settle(
             PendingWrite write, ByteBuf reply, Throwable failure, CompletableFuture<Void> settled) {
         if (reply != null) {
-            reply.release();
+            ownWrites.acknowledged(write.part, write.sentTo, WriteReplyCodec.decode(reply));
+        } else if (!write.unsettled) {
+            ownWrites.refused(write.part);
         }
         // Acknowledged, refused without effect, or the attachment is over and with it the window.
         write.window().finish(write.sequence);
@@ -86,6 +89,7 @@ final class WriteParts {
         private final boolean keepZeroes;
         private long sequence;
         private volatile boolean unsettled;
+        private volatile PlacementGroupId sentTo;
 
         PendingWrite(Part part, Optional<ByteBuf> data, int[] crcs, boolean keepZeroes) {
             this.part = part;
@@ -134,6 +138,7 @@ final class WriteParts {
                             window().lowestUnacknowledged(),
                             volume.head());
             PlacementGroupId group = volume.placementGroupOfExtent(part.extentIndex());
+            sentTo = group;
             if (data.isEmpty()) {
                 return ZeroRequestCodec.encode(
                         new ZeroRequest(group, identity, part.offsetBytes(), part.lengthBytes()),

@@ -22,6 +22,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on the metadata has what keeps the defaults safe; see versions.md. */
     public static final int SAFE_DEFAULTS = 7;
 
+    /** From this level on no leader has a read lease, and every leader honours permits. */
+    public static final int PERMITS = 7;
+
     // Apply and the meta group's recovery read the next six, for states from before a raise.
     // Without them, a replica that lags across that raise would diverge.
 

@@ -14,14 +14,9 @@ import java.util.List;
  */
 public record VolumeOption<T>(
         String name, Class<T> type, T byDefault, int level, String description) {
+    /** Stored data, and the messages of release 0.6.0, have it. */
     public static final VolumeOption<Boolean> STRICT_READS =
-            new VolumeOption<>(
-                    "strictReads",
-                    Boolean.class,
-                    false,
-                    0,
-                    "whether the leader asks a quorum before each read of an exclusive attachment"
-                            + " too");
+            new VolumeOption<>("strictReads", Boolean.class, false, 0, "has no effect");
 
     public static final VolumeOption<Integer> STRIPES =
             new VolumeOption<>(

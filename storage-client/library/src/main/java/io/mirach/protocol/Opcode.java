@@ -17,6 +17,10 @@ public enum Opcode {
 
     /** Whether the receiver leads a placement group. Body: its u32 id. Reply: the data dir. */
     LEADS(20, Permission.USE_BLOCKS),
+    /** Asks a group's leader for a {@link io.mirach.protocol.data.Permit}. */
+    GET_PERMIT(21, Permission.USE_BLOCKS),
+    /** An attachment will use no permit again. The reply is empty. */
+    RETURN_PERMIT(22, Permission.USE_BLOCKS),
     /** Long poll for a newer cluster map. */
     GET_MAP(32, Permission.USE_BLOCKS),
     REGISTER_GATEWAY(33, Permission.OFFER),
@@ -63,7 +67,7 @@ public enum Opcode {
      */
     GROUP_ORDER(52, Permission.REPLICATE),
     TRANSFER_LEADERSHIP(53, Permission.REPLICATE),
-    /** Read-lease claims, see io.mirach.raft.ReadLease. */
+    /** Claims to lead, see io.mirach.raft.ReadLease. */
     LEASE_CLAIMS(54, Permission.REPLICATE),
     /** What each volume stores in the receiver's replicas of some groups. */
     STORED_BYTES(55, Permission.REPLICATE),
@@ -87,8 +91,7 @@ public enum Opcode {
     MAY_USE(65, Permission.REPLICATE),
     /** As READ, but the head needs no epoch: for a look at what a volume begins with. */
     PEEK(66, Permission.REPLICATE),
-    /** Which of some read leases the receiver has given up; bodies as of LEASE_CLAIMS. */
-    LEASES_GIVEN_UP(67, Permission.REPLICATE),
+    // 67 is a question of release 0.6.0 about its read leases.
     /** What time it is at the receiver, a member of the meta group. */
     READ_CLOCK(68, Permission.REPLICATE),
     /** Delete the log that the receiver keeps of an outvoted replica. */

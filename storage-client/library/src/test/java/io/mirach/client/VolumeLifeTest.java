@@ -7,18 +7,15 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.GroupTable;
-import io.mirach.model.HostOrder;
 import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
 import io.mirach.model.Lifecycle;
-import io.mirach.model.Migration;
 import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Protection;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
-import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeOptions;
 import io.mirach.model.VolumeTable;
@@ -111,49 +108,6 @@ class VolumeLifeTest {
         life.observe(image(13));
         life.observe(image(12, BEFORE));
         assertThat(life.layer()).as("nor for one that names no volume").isEqualTo(new LayerId(2));
-    }
-
-    private static ClusterImage imageWith(long version, VolumeAccess access) {
-        ClusterImage image = image(version, BEFORE);
-        return new ClusterImage(
-                version,
-                image.clusterId(),
-                image.metaGroupId(),
-                image.metaReplicas(),
-                NodeTable.of(Map.of()),
-                GroupTable.of(Map.of()),
-                VolumeTable.of(image.volumes()),
-                AccessTable.of(Map.of(ID, access)),
-                Map.of(),
-                Map.of(),
-                Optional.empty());
-    }
-
-    @Test
-    void anExclusiveHolderIsNotAloneDuringAMigrationOrBesideASecondPath() {
-        AttachmentLife life = attached(BEFORE, 10);
-        VolumeAccess alone = VolumeAccess.none(ID).withAttachments(List.of(life.attachment()));
-        life.observe(imageWith(10, alone));
-        assertThat(life.aloneSinceNanos()).isPresent();
-
-        Migration migration = new Migration(1, "gw", "other", 60_000);
-        life.observe(imageWith(11, alone.withMigration(Optional.of(migration))));
-        assertThat(life.aloneSinceNanos()).isEmpty();
-
-        HostOrder order =
-                new HostOrder(
-                        ID,
-                        "nqn.2014-08.org.example:host",
-                        Attachment.Mode.READ_WRITE,
-                        new UUID(0, 3),
-                        List.of(new HostOrder.Path("gw", true), new HostOrder.Path("other", false)),
-                        List.of(),
-                        Optional.empty(),
-                        Optional.empty());
-        life.observe(imageWith(12, alone.withHost(order)));
-        assertThat(life.aloneSinceNanos()).isEmpty();
-        life.observe(imageWith(13, alone.withHost(order.withoutPathAt("other"))));
-        assertThat(life.aloneSinceNanos()).isPresent();
     }
 
     @Test

@@ -48,13 +48,13 @@ class WireNumbersTest {
                         .collect(Collectors.joining(" "));
         assertThat(numbers)
                 .isEqualTo(
-                        "HELLO=1 PING=2 WRITE=16 ZERO=17 READ=18 BLOCK_STATUS=19 LEADS=20 GET_MAP=32"
+                        "HELLO=1 PING=2 WRITE=16 ZERO=17 READ=18 BLOCK_STATUS=19 LEADS=20 GET_PERMIT=21 RETURN_PERMIT=22 GET_MAP=32"
                                 + " REGISTER_GATEWAY=33 ATTACH=34 DETACH=35 RENEW_ATTACHMENTS=36 GET_HEADS=37 GET_TRUST=38 CERTIFY=39 TAKE_OVER=40 GET_HOST_SECRETS=41 RESERVE=42 COMPLAIN=43 COMPLAINT=44 GET_DATA_KEY=45 PROBE_KEY=46 ARRIVE=47 HEARTBEAT=48"
                                 + " META_CHANGE=49 CREATE_REPLICA=50 REMOVE_REPLICA=51"
                                 + " GROUP_ORDER=52 TRANSFER_LEADERSHIP=53 LEASE_CLAIMS=54"
                                 + " STORED_BYTES=55 BACKFILL_OPEN=56 BACKFILL_READ=57"
                                 + " BACKFILL_CLOSE=58 CHANGE_MEMBERS=59 CREATE_LEARNER=60 DIGEST=61 COPY_BLOCK=62"
-                                + " SUCCEED_REPLICA=63 INSPECT=64 MAY_USE=65 PEEK=66 LEASES_GIVEN_UP=67"
+                                + " SUCCEED_REPLICA=63 INSPECT=64 MAY_USE=65 PEEK=66"
                                 + " READ_CLOCK=68"
                                 + " DISCARD_OUTVOTED=72 BACKFILL_ROUND=81 BACKFILL_NEED=82"
                                 + " META_FOLLOWED=90 META_REMAINS=91 LIST_VOLUMES=92"

@@ -9,6 +9,7 @@ import io.mirach.raft.EntryPlace;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.LogSegment;
 import io.mirach.raft.ReplicatedStateMachine;
+import io.mirach.raft.RoleChange;
 import io.mirach.raft.StateDamagedException;
 import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.ChunkStore;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -48,6 +50,9 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
                     (layer, block) -> store().stripes().isRemembered(layer, block),
                     Scheduler::nanoTime);
     private final ChunkStore store;
+    private final GivenPermits permits =
+            new GivenPermits(this::tables, () -> appliedPosition().index());
+    private final AtomicLong committedIndex = new AtomicLong(-1);
     // What readers check against: the newest entry that is applied.
     private volatile GroupTables tables;
     // The tables of an entry that cuts a clone's tie or takes slots away, while it is committed;
@@ -85,6 +90,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
                     e -> damageListener.damaged(groupId, e.layer(), e.block(), e.getMessage()));
             store.whenUnreadable(why -> damageListener.recordsDamaged(groupId, why));
             load();
+            show(store.appliedPosition().index());
         } catch (RuntimeException e) {
             // What is open cannot be dropped, and the replica not be rebuilt.
             store.close();
@@ -143,9 +149,30 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
 
     @Override
     public Optional<List<ChunkReply>> foresee(long index, List<ByteBuf> commands) {
-        return answered.add(index, DecodedEntry.decode(commands))
-                ? Optional.of(Collections.nCopies(commands.size(), ChunkReply.of(ErrorCode.OK)))
-                : Optional.empty();
+        if (!answered.add(index, DecodedEntry.decode(commands))) {
+            return Optional.empty();
+        }
+        committedIndex.accumulateAndGet(index, Math::max);
+        return Optional.of(Collections.nCopies(commands.size(), ChunkReply.of(ErrorCode.OK)));
+    }
+
+    /**
+     * The newest entry that is applied or foreseen, and so at least each that was answered. For any
+     * thread.
+     */
+    public long committedIndex() {
+        return committedIndex.get();
+    }
+
+    @Override
+    public void roleChanged(RoleChange change) {
+        if (change.leads()) {
+            permits.elected();
+        }
+    }
+
+    public GivenPermits permits() {
+        return permits;
     }
 
     /**
@@ -227,7 +254,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         }
         // After the commit: a reader that passes the new checks finds the new blocks.
         tables = changes.tables();
-        answered.applied(position.index());
+        show(position.index());
         if (!digestsOrdered.isEmpty()) {
             // After the commit too: wherever in its entry the order is, the whole entry counts.
             digestsOrdered.forEach(order -> digestListener.ordered(groupId, order, store::export));
@@ -239,6 +266,12 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         return replies;
     }
 
+    /** Readers find everything up to this entry. */
+    private void show(long index) {
+        answered.applied(index);
+        committedIndex.accumulateAndGet(index, Math::max);
+    }
+
     @Override
     public void skip(LogPosition position) {
         synchronized (applyLock) {
@@ -246,7 +279,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
             try (ChunkBatch batch = store.begin()) {
                 batch.commit(position);
             }
-            answered.applied(position.index());
+            show(position.index());
         }
     }
 
@@ -350,7 +383,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         synchronized (applyLock) {
             load();
             store.inPlace().install();
-            answered.applied(store.appliedPosition().index());
+            show(store.appliedPosition().index());
             repairAwaited();
         }
     }

@@ -20,6 +20,14 @@ public interface DamageListener {
      */
     void mayDiffer(UUID groupId, String why);
 
+    /**
+     * Whether this replica is to be rebuilt for one of the last two reasons, or for its many
+     * damaged blocks.
+     */
+    default boolean isBeyondRepair(UUID groupId) {
+        return false;
+    }
+
     /** Whether this replica is known to have blocks that no other can repair. */
     default boolean hasLostBlocks(UUID groupId) {
         return false;

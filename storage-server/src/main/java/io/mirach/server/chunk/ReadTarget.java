@@ -17,13 +17,19 @@ import java.util.Optional;
  *
  * @param contentStays no client is told what is in blocks: then the head needs none either
  * @param keyTag of the data key that the reader of a snapshot holds
+ * @param alone whether the read counts only while no other writer is admitted
  */
 public record ReadTarget(
-        VolumeId volume, Optional<Epoch> epoch, LayerId layer, boolean contentStays, long keyTag) {
+        VolumeId volume,
+        Optional<Epoch> epoch,
+        LayerId layer,
+        boolean contentStays,
+        long keyTag,
+        boolean alone) {
     /** The layers to read, newest first; fails if this may not be read. */
     List<LayerId> chain(GroupTables tables, VolumeState state) {
         if (epoch.isPresent()) {
-            require(state.checkReader(epoch.get()), state);
+            require(checkReader(state, epoch.get()), state);
             require(tables.checkHead(state, layer), state);
             return state.chain();
         }
@@ -35,6 +41,12 @@ public record ReadTarget(
         List<LayerId> chain = currentChain(tables, state);
         require(chain.isEmpty() ? ErrorCode.UNKNOWN_LAYER : ErrorCode.OK, state);
         return chain;
+    }
+
+    private ErrorCode checkReader(VolumeState state, Epoch reader) {
+        return alone && !state.admission().leavesAlone(reader)
+                ? ErrorCode.CONFLICT
+                : state.checkReader(reader);
     }
 
     public boolean mayBeHead() {
@@ -89,7 +101,7 @@ public record ReadTarget(
                                 state.volume().slotBits() == before.slotBits()
                                         && state.volume().slots().version()
                                                 == before.slots().version())
-                .filter(state -> epoch.isEmpty() || state.checkReader(epoch.get()) == ErrorCode.OK)
+                .filter(state -> epoch.isEmpty() || checkReader(state, epoch.get()) == ErrorCode.OK)
                 .filter(state -> chain.equals(currentChain(tables, state)))
                 .isPresent();
     }

@@ -72,7 +72,6 @@ public final class BlockQueries {
                                     version,
                                     asked,
                                     maxRuns,
-                                    /* strict= */ true,
                                     base,
                                     OptionalLong.of(held.getValue()))));
         }
@@ -98,7 +97,7 @@ public final class BlockQueries {
                         volume.head(),
                         offsetBytes / Block.BYTES,
                         (int) Math.min(lengthBytes, volume.sizeBytes() - offsetBytes) / Block.BYTES,
-                        /* strict= */ true);
+                        Optional.empty());
         return routing.placementGroup(request.placementGroup())
                 .call(
                         new Query(

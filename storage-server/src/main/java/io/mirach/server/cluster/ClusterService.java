@@ -55,6 +55,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -447,6 +448,7 @@ public final class ClusterService {
                                                 : map.image().version(),
                                         news.lastSeenMs(node, image.nodes().keySet()),
                                         meta.state().level().required(),
+                                        OptionalInt.of(meta.state().level().inForce()),
                                         stamp,
                                         observations.ranks().against(heartbeat.node())));
     }

@@ -113,7 +113,7 @@ public final class MetaGroup {
     }
 
     /**
-     * Whether it has {@link #begun} in the current term. That needs no lease, unlike {@link
+     * Whether it has {@link #begun} in the current term. That needs no quorum, unlike {@link
      * #ready}.
      */
     boolean hasBegun() {
@@ -130,7 +130,7 @@ public final class MetaGroup {
     /** Completes when this node leads and its map holds all that was ever acknowledged. */
     public CompletableFuture<Void> ready() {
         return localLog.get()
-                .map(log -> log.readable(true).exceptionally(MetaGroup::rethrow))
+                .map(log -> log.readable().exceptionally(MetaGroup::rethrow))
                 .orElseGet(MetaGroup::noReplica);
     }
 

@@ -52,7 +52,8 @@ record NodeUpdates(MetaGroup meta, NodeObservations observations) {
     }
 
     /**
-     * To a leader that has not begun, all nodes seem silent. Its lease may need the new address.
+     * To a leader that has not begun, all nodes seem silent. To be confirmed, it may need the new
+     * address.
      */
     private boolean mayMove(StorageNode known) {
         return meta.hasBegun() && observations.hasLeft(known);

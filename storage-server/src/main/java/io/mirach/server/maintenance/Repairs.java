@@ -152,6 +152,11 @@ public final class Repairs implements DamageListener, AutoCloseable {
     }
 
     @Override
+    public synchronized boolean isBeyondRepair(UUID groupId) {
+        return damages.containsKey(groupId) && damages.get(groupId).beyondRepair.isPresent();
+    }
+
+    @Override
     public boolean hasLostBlocks(UUID groupId) {
         return lostCount(groupId) > 0;
     }

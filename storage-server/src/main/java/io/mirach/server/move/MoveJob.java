@@ -141,7 +141,7 @@ final class MoveJob {
     /** The move's state with all that was acknowledged. Fails if the job is to end. */
     SlotState state() {
         pause(0);
-        await(group.readable(true, 0, 0));
+        await(group.readable(0, 0));
         return MovingBlocks.stateOf(group.machine().tables(), task.root(), task.move());
     }
 

@@ -14,6 +14,8 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.cluster.SlotOrder;
+import io.mirach.protocol.data.Permit;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.MetaGroup;
@@ -40,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -82,7 +85,7 @@ final class MoveSteps {
                             .exceptionallyCompose(failure -> cancelIfRefused(move, failure));
             case DECIDED ->
                     tend(image, move, Goal.CUT_OVER)
-                            .thenCompose(progress -> release(move, progress));
+                            .thenCompose(progress -> release(image, move, progress));
             case CONFIRMING ->
                     confirm(image, move).thenCompose(placed -> advance(move, Phase.ENDING));
             case ENDING ->
@@ -244,14 +247,41 @@ final class MoveSteps {
                 : again();
     }
 
-    private CompletableFuture<Void> release(SlotMove move, Progress progress) {
+    private CompletableFuture<Void> release(ClusterImage image, SlotMove move, Progress progress) {
         notes.arrived(move);
-        if (progress.stage() == Stage.DONE) {
-            return advance(move, Phase.afterCopying(meta.state().level()));
+        boolean isEqual = progress.stage() == Stage.DONE;
+        if (!isEqual && !(progress.stage() == Stage.DIFFERS && isRealDifference(move, progress))) {
+            return again();
         }
-        return progress.stage() == Stage.DIFFERS && isRealDifference(move, progress)
-                ? advance(move, Phase.DIFFERS)
-                : again();
+        return permitsEnded(image, move)
+                .thenCompose(
+                        ended ->
+                                advance(
+                                        move,
+                                        isEqual
+                                                ? Phase.afterCopying(meta.state().level())
+                                                : Phase.DIFFERS));
+    }
+
+    /**
+     * A source that has lost its last slots is told of no more fences. So the permits that it gave
+     * before the freeze must end first.
+     */
+    private CompletableFuture<Void> permitsEnded(ClusterImage image, SlotMove move) {
+        ClusterImage now = meta.state().image().orElseThrow();
+        boolean mayHaveAny =
+                !requireNonNull(image.volumes().get(move.root())).slots().contains(move.source())
+                        && SlotMoves.family(now, move.root()).stream()
+                                .map(volume -> now.accessTo(volume.id()))
+                                .anyMatch(
+                                        access ->
+                                                !access.admitted()
+                                                        || access.held().findAny().isPresent());
+        return mayHaveAny
+                ? CompletableFuture.runAsync(
+                        () -> {},
+                        Scheduler.delayed(Permit.SURELY_ENDED_NANOS, TimeUnit.NANOSECONDS))
+                : CompletableFuture.completedFuture(null);
     }
 
     /** One group may have dropped a deleted volume before the other. */
@@ -345,6 +375,7 @@ final class MoveSteps {
                         .map(group -> Address.of(image, group).raftGroupId())
                         .toList();
         return bestCopy(image, move)
+                .thenCompose(owner -> permitsEnded(image, move).thenApply(ended -> owner))
                 .thenCompose(
                         owner ->
                                 log(

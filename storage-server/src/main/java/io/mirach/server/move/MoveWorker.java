@@ -84,7 +84,7 @@ public final class MoveWorker implements AutoCloseable {
     /** Completes when this node leads that Raft group, and has applied all that it acknowledged. */
     private CompletableFuture<ServedGroup> led(Address at) {
         ServedGroup group = chunks.group(at.group());
-        return group.readable(true, 0, Long.MAX_VALUE)
+        return group.readable(0, Long.MAX_VALUE)
                 .thenApply(
                         leads -> {
                             if (!group.machine().groupId().equals(at.raftGroupId())) {

@@ -44,7 +44,7 @@ final class SlotPurge implements MoveJob.Work {
 
     /** Returns whether it has deleted something. If not, it ends the purge. */
     private boolean pass() {
-        MoveJob.await(job.group.readable(true, 0, 0));
+        MoveJob.await(job.group.readable(0, 0));
         GroupTables tables = job.group.machine().tables();
         VolumeId root = job.task.root();
         VolumeRecord volume = tables.volume(root).map(VolumeState::volume).orElse(null);

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * How a node finds and reaches the others. Thread-safe.
  *
  * @param metaGroupId the one that this node follows until it starts again
- * @param leaseConnections for read leases alone
+ * @param leaseConnections for confirming leaders alone
  * @param probeConnections for probes alone
  */
 record ClusterLinks(

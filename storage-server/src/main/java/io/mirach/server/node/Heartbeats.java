@@ -211,6 +211,7 @@ final class Heartbeats {
                             if (reply.confirmsMap()) {
                                 groups.confirmed(reply.mapVersion());
                             }
+                            reply.levelInForce().ifPresent(groups::atLevel);
                             probation.heardLeader(reply.leader(), reply.findings());
                             return reply;
                         });

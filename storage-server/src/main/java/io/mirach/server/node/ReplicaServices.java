@@ -171,7 +171,9 @@ final class ReplicaServices {
 
     Map<Opcode, RequestHandler> leaseHandlers() {
         HostedGroups hosted = groups.orElseThrow();
-        return LeaseChannel.handlers(this::readLease, hosted::gate, ByteBufAllocator.DEFAULT);
+        return Map.of(
+                Opcode.LEASE_CLAIMS,
+                LeaseChannel.handler(this::readLease, hosted::gate, ByteBufAllocator.DEFAULT));
     }
 
     private Repairs repairsOf(UUID dataDir) {

@@ -80,7 +80,8 @@ final class Prober {
 
     /**
      * The evidence that this node reaches nobody on one network. If only its outgoing connections
-     * are blocked, it answers all probes. But it cannot keep read leases, or cannot replicate.
+     * are blocked, it answers all probes. But it cannot have its leaders confirmed, or cannot
+     * replicate.
      */
     synchronized Optional<String> ownCut() {
         long now = nanoTime.getAsLong();

@@ -27,9 +27,10 @@ final class CallerLimits {
                     Opcode.BLOCK_STATUS,
                     Opcode.PEEK,
                     Opcode.LEADS,
+                    Opcode.GET_PERMIT,
+                    Opcode.RETURN_PERMIT,
                     Opcode.PROBE,
-                    Opcode.LEASE_CLAIMS,
-                    Opcode.LEASES_GIVEN_UP);
+                    Opcode.LEASE_CLAIMS);
     // Enough to renew 50,000 attachments.
     private static final int MAX_MESSAGE_BYTES = 2 << 20;
     // In an open cluster, anybody can speak as a node.

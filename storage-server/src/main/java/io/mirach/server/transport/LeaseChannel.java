@@ -10,13 +10,10 @@ import io.mirach.protocol.cluster.LeaseConfirmations;
 import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReadLease.Claim;
-import io.mirach.raft.ReadLease.Question;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -25,10 +22,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Carries read-lease claims between data dirs over the nodes' native connections. Give it
- * connections of its own, so that a lease never waits behind bulk. Each answer also says whether
- * the data dir that was asked is short of room: every leader asks every voter often enough, and a
- * full disk is no business of Raft's. Thread-safe.
+ * Carries claims to lead between data dirs over the nodes' native connections. Give it connections
+ * of its own, so that a read never waits behind bulk. Each answer also says whether the data dir
+ * that was asked is short of room: every leader asks every voter often enough, and a full disk is
+ * no business of Raft's. Thread-safe.
  */
 public final class LeaseChannel implements ReadLease.Channel {
     /** Hears of room. Never blocks. */
@@ -41,7 +38,7 @@ public final class LeaseChannel implements ReadLease.Channel {
         void heard(UUID dataDir, Set<UUID> groups, WriteGate gate);
     }
 
-    // Longer than any lease: an answer that comes later renews nothing.
+    // As long as a read waits for one.
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
 
     private final NodeConnections connections;
@@ -64,8 +61,7 @@ public final class LeaseChannel implements ReadLease.Channel {
     }
 
     @Override
-    public CompletableFuture<Set<UUID>> ask(
-            UUID from, UUID to, Question question, List<Claim> claims) {
+    public CompletableFuture<Set<UUID>> ask(UUID from, UUID to, List<Claim> claims) {
         Optional<String> address = addressOfDataDir.apply(to);
         if (address.isEmpty()) {
             return CompletableFuture.failedFuture(
@@ -78,20 +74,13 @@ public final class LeaseChannel implements ReadLease.Channel {
                         .toList();
         ByteBuf body = LeaseClaimsCodec.encode(new LeaseClaims(from, to, named), allocator);
         return connections
-                .request(address.get(), opcode(question), body, ANSWER_TIMEOUT)
+                .request(address.get(), Opcode.LEASE_CLAIMS, body, ANSWER_TIMEOUT)
                 .thenApply(
                         reply -> {
                             LeaseConfirmations answer = LeaseClaimsCodec.decodeConfirmations(reply);
                             roomListener.heard(to, groups(claims), answer.gate());
                             return answer.groups();
                         });
-    }
-
-    private static Opcode opcode(Question question) {
-        return switch (question) {
-            case CURRENT -> Opcode.LEASE_CLAIMS;
-            case GIVEN_UP -> Opcode.LEASES_GIVEN_UP;
-        };
     }
 
     private static Set<UUID> groups(List<Claim> claims) {
@@ -104,19 +93,7 @@ public final class LeaseChannel implements ReadLease.Channel {
      * @param leaseOfDataDir the leases of a data dir of this node; without one nothing is confirmed
      * @param gates of the data dirs of this node
      */
-    public static Map<Opcode, RequestHandler> handlers(
-            Function<UUID, Optional<ReadLease>> leaseOfDataDir,
-            Function<UUID, WriteGate> gates,
-            ByteBufAllocator allocator) {
-        Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
-        for (Question question : Question.values()) {
-            handlers.put(opcode(question), handler(question, leaseOfDataDir, gates, allocator));
-        }
-        return handlers;
-    }
-
-    private static RequestHandler handler(
-            Question question,
+    public static RequestHandler handler(
             Function<UUID, Optional<ReadLease>> leaseOfDataDir,
             Function<UUID, WriteGate> gates,
             ByteBufAllocator allocator) {
@@ -129,7 +106,7 @@ public final class LeaseChannel implements ReadLease.Channel {
             Set<UUID> confirmed =
                     leaseOfDataDir
                             .apply(message.to())
-                            .map(lease -> lease.confirm(message.from(), question, claims))
+                            .map(lease -> lease.confirm(message.from(), claims))
                             .orElse(Set.of());
             return CompletableFuture.completedFuture(
                     LeaseClaimsCodec.encode(

@@ -423,7 +423,6 @@ class ChangesModelTest {
                                             to.layer(),
                                             range,
                                             1 + random.nextInt(8),
-                                            false,
                                             Optional.of(from.layer()),
                                             OptionalLong.empty()))
                             .join();
@@ -448,7 +447,7 @@ class ChangesModelTest {
                                             version.layer(),
                                             block,
                                             1,
-                                            false))
+                                            Optional.empty()))
                             .join();
             values[block] = reply.data().isReadable() ? reply.data().readByte() : 0;
             reply.data().release();

@@ -100,7 +100,13 @@ class ChunkServiceTest {
         ByteBuf read =
                 ReadRequestCodec.encode(
                         new ReadRequest(
-                                elsewhere, VOLUME, Optional.empty(), Commands.HEAD, 0, 1, false),
+                                elsewhere,
+                                VOLUME,
+                                Optional.empty(),
+                                Commands.HEAD,
+                                0,
+                                1,
+                                Optional.empty()),
                         ByteBufAllocator.DEFAULT);
         assertThat(refusal(Opcode.READ, read.copy())).isEqualTo(ErrorCode.NO_SUCH_PLACEMENT_GROUP);
         assertThat(refusal(Opcode.READ, read.setByte(read.writerIndex() - 1, 0)))
@@ -114,7 +120,6 @@ class ChunkServiceTest {
                         Commands.HEAD,
                         new BlockRange(0, 1),
                         1,
-                        false,
                         Optional.empty(),
                         OptionalLong.empty());
         assertThat(

@@ -193,7 +193,8 @@ class CopyInPlaceTest {
                             Optional.of(Commands.EPOCH),
                             Commands.HEAD,
                             false,
-                            VolumeKey.NO_TAG);
+                            VolumeKey.NO_TAG,
+                            false);
             var read = new DataRead(head, 1, 1, ByteBufAllocator.DEFAULT).untilSteady(away.machine);
             int bytes = read.data().readableBytes();
             read.data().release();
@@ -273,7 +274,8 @@ class CopyInPlaceTest {
                         Optional.of(Commands.EPOCH),
                         Commands.HEAD,
                         false,
-                        VolumeKey.NO_TAG);
+                        VolumeKey.NO_TAG,
+                        false);
         assertThatThrownBy(
                         () -> new DataRead(head, 0, 1, ByteBufAllocator.DEFAULT).run(away.machine))
                 .hasMessageContaining("catching up");

@@ -119,7 +119,7 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
     }
 
     @Override
-    public CompletableFuture<Void> readable(boolean strict) {
+    public CompletableFuture<Void> readable() {
         return readRefusal == null
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(readRefusal);

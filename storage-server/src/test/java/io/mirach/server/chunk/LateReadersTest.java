@@ -96,7 +96,8 @@ class LateReadersTest {
 
     private int firstByte(VolumeId volume, LayerId head) {
         ReadTarget target =
-                new ReadTarget(volume, Optional.of(Commands.EPOCH), head, false, VolumeKey.NO_TAG);
+                new ReadTarget(
+                        volume, Optional.of(Commands.EPOCH), head, false, VolumeKey.NO_TAG, false);
         ByteBuf data = new DataRead(target, 0, 1, UNTRACED).untilSteady(replica.machine).data();
         try {
             return data.isReadable() ? data.readByte() : 0;

@@ -369,7 +369,7 @@ class LayerReaperTest {
                                                 layer,
                                                 0,
                                                 Commands.BLOCKS_PER_EXTENT,
-                                                false))
+                                                Optional.empty()))
                                 .join();
             } catch (CompletionException e) {
                 assertThat(e).hasCauseInstanceOf(MirachException.class);

@@ -65,7 +65,7 @@ class LayerRequestsTest {
     }
 
     private static ReadRequest snapshotRead(LayerId layer) {
-        return new ReadRequest(PG, VOLUME, Optional.empty(), layer, 0, 1, false);
+        return new ReadRequest(PG, VOLUME, Optional.empty(), layer, 0, 1, Optional.empty());
     }
 
     private static WriteRequest writeTo(LayerId head, long sequence, int value) {
@@ -96,7 +96,6 @@ class LayerRequestsTest {
                         HEAD,
                         new BlockRange(0, 256),
                         10,
-                        false,
                         Optional.empty(),
                         OptionalLong.empty());
         assertThat(await(service.blockStatus(status)).allocated())

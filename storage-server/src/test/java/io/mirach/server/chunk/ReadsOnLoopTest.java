@@ -149,7 +149,8 @@ class ReadsOnLoopTest {
                         Optional.of(Commands.EPOCH),
                         Commands.HEAD,
                         false,
-                        VolumeKey.NO_TAG);
+                        VolumeKey.NO_TAG,
+                        false);
         var work = new DataRead(target, 5, 1, ByteBufAllocator.DEFAULT);
         DataRead.Begun begun = work.begin(served.replica.machine);
         served.replica.close();

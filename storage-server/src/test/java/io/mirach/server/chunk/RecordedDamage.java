@@ -21,6 +21,11 @@ public final class RecordedDamage implements DamageListener {
     }
 
     @Override
+    public boolean isBeyondRepair(UUID groupId) {
+        return !differences.isEmpty() || !records.isEmpty();
+    }
+
+    @Override
     public void damaged(UUID groupId, LayerId layer, long block, String how) {
         blocks.add(new Block(layer, block, how));
     }

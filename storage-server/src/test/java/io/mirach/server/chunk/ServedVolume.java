@@ -88,7 +88,7 @@ public final class ServedVolume implements AutoCloseable {
 
     static ReadRequest readRequest(Epoch epoch, LayerId layer, long firstBlock, int blockCount) {
         return new ReadRequest(
-                PG, VOLUME, Optional.of(epoch), layer, firstBlock, blockCount, false);
+                PG, VOLUME, Optional.of(epoch), layer, firstBlock, blockCount, Optional.empty());
     }
 
     static BlockStatusRequest statusRequest(long firstBlock, long count, int maxRuns) {
@@ -99,7 +99,6 @@ public final class ServedVolume implements AutoCloseable {
                 HEAD,
                 new BlockRange(firstBlock, count),
                 maxRuns,
-                false,
                 Optional.empty(),
                 OptionalLong.empty());
     }

@@ -421,7 +421,8 @@ class SlotMoveTest extends TwoGroups {
 
     private static List<BlockRange> status(Replica group, OptionalLong slotBits) {
         return new StatusRead(
-                        new ReadTarget(VOLUME, Optional.empty(), HEAD, true, VolumeKey.NO_TAG),
+                        new ReadTarget(
+                                VOLUME, Optional.empty(), HEAD, true, VolumeKey.NO_TAG, false),
                         new BlockStatusRequest(
                                 PG,
                                 VOLUME,
@@ -429,7 +430,6 @@ class SlotMoveTest extends TwoGroups {
                                 HEAD,
                                 new BlockRange(0, 64),
                                 10,
-                                false,
                                 Optional.empty(),
                                 slotBits))
                 .untilSteady(group.machine)

@@ -75,7 +75,7 @@ class SuccessorStateTest {
                 RatisHost.start(
                         RaftHostConfig.defaults(self.id(), folder.resolve("raft"), self.address()),
                         new Machines(),
-                        (from, to, question, claims) -> new CompletableFuture<>(),
+                        (from, to, claims) -> new CompletableFuture<>(),
                         (what, cause) -> {});
     }
 
@@ -97,7 +97,7 @@ class SuccessorStateTest {
     private ReplicatedLog<ChunkReply> leading() {
         ReplicatedLog<ChunkReply> log = host.<ChunkReply>log(GROUP).orElseThrow();
         await().atMost(Duration.ofSeconds(30))
-                .until(() -> log.readable(false).handle((done, failure) -> failure == null).get());
+                .until(() -> log.readable().handle((done, failure) -> failure == null).get());
         return log;
     }
 

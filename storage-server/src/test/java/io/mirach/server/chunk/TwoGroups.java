@@ -111,7 +111,7 @@ abstract class TwoGroups {
 
     static DataRead reading(LayerId version, long block) {
         return new DataRead(
-                new ReadTarget(VOLUME, Optional.empty(), version, true, VolumeKey.NO_TAG),
+                new ReadTarget(VOLUME, Optional.empty(), version, true, VolumeKey.NO_TAG, false),
                 block,
                 1,
                 ByteBufAllocator.DEFAULT);

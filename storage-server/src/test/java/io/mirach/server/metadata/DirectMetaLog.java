@@ -54,7 +54,7 @@ public final class DirectMetaLog implements ReplicatedLog<MetaReply> {
     }
 
     @Override
-    public CompletableFuture<Void> readable(boolean strict) {
+    public CompletableFuture<Void> readable() {
         return ready;
     }
 

@@ -57,7 +57,7 @@ class MissedMovesTest {
                         new LayerId(1),
                         0,
                         1,
-                        false);
+                        Optional.empty());
         return new MissedMoves(() -> state.image().orElseThrow(), (volume, group) -> liesOutside)
                 .redirecting(
                         Opcode.READ,

@@ -283,13 +283,7 @@ class PermissionsIT {
                             readAs(
                                     caller,
                                     new ReadRequest(
-                                            group,
-                                            theirs.id(),
-                                            held.epoch(),
-                                            theirs.head(),
-                                            0,
-                                            1,
-                                            false)))
+                                            group, theirs.id(), held.epoch(), theirs.head(), 0, 1)))
                     .isEqualTo(ErrorCode.FORBIDDEN);
             assertThat(
                             readAs(
@@ -301,20 +295,26 @@ class PermissionsIT {
                                             snapshot,
                                             0,
                                             1,
-                                            false)))
+                                            Optional.empty())))
                     .isEqualTo(ErrorCode.FORBIDDEN);
             assertThat(
                             readAs(
                                     caller,
                                     new ReadRequest(
-                                            group, mine, Optional.empty(), snapshot, 0, 1, false)))
+                                            group,
+                                            mine,
+                                            Optional.empty(),
+                                            snapshot,
+                                            0,
+                                            1,
+                                            Optional.empty())))
                     .as("their snapshot under its own volume")
                     .isEqualTo(ErrorCode.UNKNOWN_LAYER);
             assertThat(
                             readAs(
                                     caller,
                                     new ReadRequest(
-                                            group, mine, held.epoch(), theirs.head(), 0, 1, false)))
+                                            group, mine, held.epoch(), theirs.head(), 0, 1)))
                     .isEqualTo(ErrorCode.FENCED);
             ZeroRequest zero =
                     new ZeroRequest(
@@ -343,7 +343,6 @@ class PermissionsIT {
                             known.volumes().get(mine).head(),
                             new BlockRange(0, 1),
                             1,
-                            false,
                             Optional.of(snapshot),
                             OptionalLong.empty());
             assertThat(

@@ -32,6 +32,8 @@ final class Scenario {
         ENCRYPTED,
         /** The stories of {@link StaleSurvivors} in place of storms. */
         SURVIVORS,
+        /** The stories of {@link LaggingReplica} in place of storms. */
+        READS,
         /** Only one storm, with sharers half of the time, and mostly with the loss of a quorum. */
         MOVES
     }
@@ -106,7 +108,11 @@ final class Scenario {
         if (kind == Kind.SURVIVORS) {
             new StaleSurvivors(cluster, owner, guests.get(0), this::awaitRest).run();
         }
-        int storms = kind == Kind.SURVIVORS ? 0 : kind == Kind.MOVES ? 1 : STORMS;
+        if (kind == Kind.READS) {
+            new LaggingReplica(cluster, guests.get(0), () -> awaitRest(() -> true)).run();
+        }
+        int storms =
+                kind == Kind.SURVIVORS || kind == Kind.READS ? 0 : kind == Kind.MOVES ? 1 : STORMS;
         for (int i = 0; i < storms; i++) {
             storming = true;
             guests.forEach(guest -> work(guest.process.name(), guest.process, guest::act));

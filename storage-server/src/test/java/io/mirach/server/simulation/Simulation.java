@@ -20,7 +20,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * The program behind {@code ops/testing/simulate}. It needs a JVM of its own, with the options in
@@ -50,13 +52,14 @@ public final class Simulation {
         boolean moves = words.remove("--moves");
         boolean survivors = words.remove("--survivors");
         boolean encrypted = words.remove("--encrypted");
+        boolean reads = words.remove("--reads");
         long[] seeds =
                 words.stream().allMatch(word -> word.matches("\\d{1,7}(-\\d{1,7})?"))
                         ? words.stream().flatMapToLong(Simulation::seeds).toArray()
                         : new long[0];
         if (seeds.length == 0) {
             System.err.println(
-                    "usage: ops/testing/simulate [--backups|--moves|--survivors|--encrypted] [--trace] SEED|FIRST-LAST...");
+                    "usage: ops/testing/simulate [--backups|--moves|--survivors|--encrypted|--reads] [--trace] SEED|FIRST-LAST...");
             System.exit(2);
         }
         Tally tally = new Tally();
@@ -68,13 +71,18 @@ public final class Simulation {
                             ? Scenario.Kind.MOVES
                             : survivors
                                     ? Scenario.Kind.SURVIVORS
-                                    : encrypted ? Scenario.Kind.ENCRYPTED : kindOf(seeds[i]);
+                                    : encrypted
+                                            ? Scenario.Kind.ENCRYPTED
+                                            : reads ? Scenario.Kind.READS : kindOf(seeds[i]);
             BiConsumer<World, Path> scenario =
                     backups
                             ? (world, folder) -> new BackupScenario(world, folder, successes).run()
                             : (world, folder) -> {
-                                new Scenario(new SimulatedCluster(world, kind, tally), kind)
-                                        .run(folder);
+                                SimulatedCluster cluster = new SimulatedCluster(world, kind, tally);
+                                new Scenario(cluster, kind).run(folder);
+                                if (cluster.network.followerReads() > 0) {
+                                    tally.readFromFollower();
+                                }
                                 if (!moves) {
                                     tally.checkSeed(world);
                                 }
@@ -87,9 +95,13 @@ public final class Simulation {
                 failures++;
                 System.out.println(
                         "replay: ops/testing/simulate "
-                                + (backups
-                                        ? "--backups "
-                                        : moves ? "--moves " : survivors ? "--survivors " : "")
+                                + Stream.of(arguments)
+                                        .filter(
+                                                word ->
+                                                        word.startsWith("--")
+                                                                && !word.equals("--trace"))
+                                        .map(word -> word + " ")
+                                        .collect(Collectors.joining())
                                 + "--trace "
                                 + seeds[i]);
             }
@@ -98,6 +110,9 @@ public final class Simulation {
             int excused = Objects.requireNonNullElse(successes.remove(BackupScenario.EXCUSED), 0);
             System.out.println("excused: " + excused + " " + BackupScenario.EXCUSED);
             System.out.println("steps that succeeded: " + successes);
+            System.exit(failures > 0 ? 1 : 0);
+        }
+        if (reads) {
             System.exit(failures > 0 ? 1 : 0);
         }
         if (moves || survivors) {
@@ -121,6 +136,7 @@ public final class Simulation {
     private static Scenario.Kind kindOf(long seed) {
         return switch ((int) (seed % 16)) {
             case 7 -> Scenario.Kind.SURVIVORS;
+            case 15 -> Scenario.Kind.READS;
             case 12 -> Scenario.Kind.ENCRYPTED;
             default -> KINDS.get((int) (seed % KINDS.size()));
         };

@@ -33,7 +33,7 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** The steps of {@link StaleSurvivors}. No storm blows, so each must succeed. */
+/** The steps of stories. No storm blows, so each must succeed. */
 final class Stagehand {
     private static final long PATIENCE_NANOS = 240 * World.SECOND;
 
@@ -81,12 +81,12 @@ final class Stagehand {
     }
 
     /** Creates a volume with all its slots in one group. */
-    VolumeId create(PlacementGroupId home) {
+    VolumeId create(PlacementGroupId home, int extentBytes) {
         CreateVolumeRequest request =
                 new CreateVolumeRequest(
                         cluster.newName("v"),
                         2 * Model.MIN_BYTES,
-                        Volume.MIN_EXTENT_BYTES,
+                        extentBytes,
                         VolumeLabels.NONE,
                         Optional.empty(),
                         Optional.of(Pool.DEFAULT),

@@ -118,7 +118,7 @@ final class StaleSurvivors {
      * A clone is flattened, and then one of the two families may move. All must move afterwards.
      */
     private void missFlatten(boolean losesMeta) {
-        VolumeId root = stage.create(source);
+        VolumeId root = stage.create(source, Volume.MIN_EXTENT_BYTES);
         if (world.chance(0.3)) {
             stage.move(root, source, other, EVEN_SLOTS);
         }
@@ -199,7 +199,7 @@ final class StaleSurvivors {
      * The target's copy is better than the source's survivor, whichever group is recovered first.
      */
     private void loseSourceAndAnotherGroup() {
-        VolumeId id = stage.create(source);
+        VolumeId id = stage.create(source, Volume.MIN_EXTENT_BYTES);
         stage.move(id, source, other, EVEN_SLOTS & ~0b10000L);
         stage.fill(id);
         rest();
@@ -241,7 +241,7 @@ final class StaleSurvivors {
      * The target is recovered empty before it has confirmed the slots. The source has them still.
      */
     private void loseTargetAfterRelease() {
-        VolumeId id = stage.create(source);
+        VolumeId id = stage.create(source, Volume.MIN_EXTENT_BYTES);
         stage.fill(id);
         VolumeId clone = stage.cloneOf(id, Optional.empty());
         stage.fill(clone);
@@ -279,7 +279,7 @@ final class StaleSurvivors {
 
     /** A guest's attachment outlasts the recovery of a group that its volume has left. */
     private void keepOldMap() {
-        VolumeId id = stage.create(source);
+        VolumeId id = stage.create(source, Volume.MIN_EXTENT_BYTES);
         rest();
         Optional<UUID> survivor =
                 Optional.of(stage.holdBackOne(stage.log(source))).filter(any -> world.chance(0.7));

@@ -28,6 +28,7 @@ final class Tally {
         RAISED("raised the level", 16),
         MIGRATED("completed a live migration", 16),
         NOT_MIGRATED("called one off", 16),
+        READ_NEARBY("read from a follower", 4),
         MOVED("moved slots", 4);
 
         private final String words;
@@ -98,6 +99,10 @@ final class Tally {
     void moved() {
         moves++;
         reach(Reached.MOVED);
+    }
+
+    void readFromFollower() {
+        reach(Reached.READ_NEARBY);
     }
 
     void migrated() {

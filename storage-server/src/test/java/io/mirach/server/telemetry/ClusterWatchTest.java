@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -63,7 +64,14 @@ class ClusterWatchTest {
     private void answer(String leader, Map<String, Long> lastSeenMs) {
         watch.answered(
                 new HeartbeatReply(
-                        leader, leader + ":1", 1, lastSeenMs, 6, Optional.empty(), List.of()),
+                        leader,
+                        leader + ":1",
+                        1,
+                        lastSeenMs,
+                        6,
+                        OptionalInt.of(6),
+                        Optional.empty(),
+                        List.of()),
                 IMAGE);
     }
 

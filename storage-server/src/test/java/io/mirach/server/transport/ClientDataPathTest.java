@@ -163,48 +163,6 @@ class ClientDataPathTest {
     }
 
     @Test
-    void readsAreStrictAsSoonAsTheMapSaysSo() {
-        for (boolean strict : new boolean[] {false, true, false}) {
-            cluster.strictReads(strict);
-            await().untilAsserted(
-                            () -> {
-                                volume.read(0, 4096).join().release();
-                                assertThat(cluster.blocks.lastReadWasStrict()).isEqualTo(strict);
-                            });
-        }
-    }
-
-    @Test
-    void theFirstReadAtEachLeaderIsStrict() {
-        assertThat(readsStrictly(volume)).isTrue();
-        await().until(() -> !readsStrictly(volume));
-
-        cluster.leaders.put(cluster.volume().placementGroupOfExtent(0), 2);
-        assertThat(readsStrictly(volume)).isTrue();
-    }
-
-    @Test
-    void aNewAttachmentInheritsNoConfirmation() throws Exception {
-        await().until(() -> !readsStrictly(volume));
-        assertThat(readsStrictly(attach(client, Attachment.Mode.READ_WRITE))).isTrue();
-    }
-
-    @Test
-    void sharersAndReadersAlwaysReadStrictly() throws Exception {
-        for (Attachment.Mode mode : List.of(Attachment.Mode.SHARED, Attachment.Mode.READ_ONLY)) {
-            AttachedVolume beside = attach(client, mode);
-            for (int i = 0; i < 5; i++) {
-                assertThat(readsStrictly(beside)).isTrue();
-            }
-        }
-    }
-
-    private boolean readsStrictly(AttachedVolume reader) {
-        reader.read(0, 4096).join().release();
-        return cluster.blocks.lastReadWasStrict();
-    }
-
-    @Test
     void readOnlyAttachmentReadsAndDoesNotWrite() throws Exception {
         AttachedVolume readOnly = attach(client, Attachment.Mode.READ_ONLY);
         assertThat(readOnly.readOnly()).isTrue();

@@ -200,6 +200,14 @@ final class FakeCluster implements AutoCloseable {
                                     ReadReplyCodec.encode(
                                             blocks.read(request), ByteBufAllocator.DEFAULT));
                 });
+        for (Opcode opcode : List.of(Opcode.GET_PERMIT, Opcode.RETURN_PERMIT)) {
+            serve.accept(
+                    opcode,
+                    (caller, body) -> {
+                        body.release();
+                        return CompletableFuture.completedFuture(empty());
+                    });
+        }
         serve.accept(
                 Opcode.BLOCK_STATUS,
                 (caller, body) -> {
@@ -355,17 +363,6 @@ final class FakeCluster implements AutoCloseable {
         } else {
             blocks.seal(head);
         }
-    }
-
-    void strictReads(boolean strict) {
-        Volume volume = volume().withStrictReads(strict);
-        change(
-                before ->
-                        with(
-                                before,
-                                Map.of(VOLUME_ID, volume),
-                                before.access(),
-                                before.placementGroups()));
     }
 
     synchronized Volume volume() {

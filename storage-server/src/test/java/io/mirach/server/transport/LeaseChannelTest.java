@@ -9,7 +9,6 @@ import io.mirach.client.transport.TransportConfig;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.raft.ReadLease;
-import io.mirach.raft.ReadLease.Question;
 import io.mirach.tls.Authenticator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
@@ -45,13 +44,18 @@ class LeaseChannelTest {
         UUID group = new UUID(9, 9);
         List<ReadLease.Claim> seen = new ArrayList<>();
         ReadLease lease =
-                (from, question, asked) -> {
-                    seen.addAll(asked);
-                    UUID confirmed = question == Question.CURRENT ? group : other;
-                    return from.equals(other) ? Set.of(confirmed) : Set.of();
+                new ReadLease() {
+                    @Override
+                    public Set<UUID> confirm(UUID from, List<Claim> asked) {
+                        seen.addAll(asked);
+                        return from.equals(other) ? Set.of(group) : Set.of();
+                    }
+
+                    @Override
+                    public void noLeasesHold() {}
                 };
-        Map<Opcode, RequestHandler> handlers =
-                LeaseChannel.handlers(
+        RequestHandler handler =
+                LeaseChannel.handler(
                         dir -> dir.equals(mine) ? Optional.of(lease) : Optional.empty(),
                         dir -> dir.equals(mine) ? WriteGate.FULL : WriteGate.OPEN,
                         UnpooledByteBufAllocator.DEFAULT);
@@ -59,7 +63,7 @@ class LeaseChannelTest {
                 NativeServer.start(
                         NativeServerConfig.at(NodeAddress.parse("127.0.0.1:0")),
                         loops,
-                        handlers,
+                        Map.of(Opcode.LEASE_CLAIMS, handler),
                         "node-1",
                         () -> Optional.of(CLUSTER),
                         Authenticator.open());
@@ -74,12 +78,10 @@ class LeaseChannelTest {
                         (dir, groups, gate) -> room.add(dir + " " + groups.size() + " " + gate),
                         UnpooledByteBufAllocator.DEFAULT);
         var claims = List.of(new ReadLease.Claim(group, 3), new ReadLease.Claim(other, 4));
-        assertThat(channel.ask(other, mine, Question.CURRENT, claims).join())
-                .containsExactly(group);
+        assertThat(channel.ask(other, mine, claims).join()).containsExactly(group);
         assertThat(seen).isEqualTo(claims);
-        assertThat(channel.ask(mine, group, Question.CURRENT, claims).join()).isEmpty();
-        assertThat(channel.ask(mine, other, Question.CURRENT, claims)).isCompletedExceptionally();
+        assertThat(channel.ask(mine, group, claims).join()).isEmpty();
+        assertThat(channel.ask(mine, other, claims)).isCompletedExceptionally();
         assertThat(room).containsExactly(mine + " 2 FULL", group + " 2 OPEN");
-        assertThat(channel.ask(other, mine, Question.GIVEN_UP, claims).join()).containsOnly(other);
     }
 }

@@ -106,7 +106,6 @@ class RequestCostTest {
                         new LayerId(1),
                         new BlockRange(0, 1 << 20),
                         1 << 16,
-                        false,
                         Optional.empty(),
                         OptionalLong.empty());
         send(Opcode.BLOCK_STATUS, BlockStatusRequestCodec.encode(request, node.alloc()));

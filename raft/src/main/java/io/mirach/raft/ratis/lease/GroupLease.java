@@ -15,33 +15,30 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read lease of one group on this replica, and the reads that wait for it. Confined to the
- * lease thread, except {@link #holds} and {@link #hasGivenUp}.
+ * One group's leadership on this replica, and the reads that wait for a majority to confirm it.
+ * Confined to the lease thread.
  */
 final class GroupLease {
     /**
      * A leadership whose first entry is applied.
      *
      * @param election counts this replica's elections
-     * @param term the lease's term, taken from that first entry
+     * @param term taken from that first entry
      */
     record Leading(long election, long term) {}
-
-    /** When reads need no question. */
-    private record Held(long fromNanos, long untilNanos) {}
 
     /** One question to the peers: may I still answer? */
     final class Round {
         final long sequence;
-        final long sentNanos;
+
         final Leading leading;
         private final Set<UUID> confirmed = new HashSet<>();
         private int unanswered;
         private boolean confirmedByMajority;
 
-        private Round(long sequence, long sentNanos) {
+        private Round(long sequence) {
             this.sequence = sequence;
-            this.sentNanos = sentNanos;
+
             this.leading = requireNonNull(GroupLease.this.leading);
         }
 
@@ -61,25 +58,17 @@ final class GroupLease {
         }
     }
 
-    private record Waiter(
-            boolean strict, long sequence, long deadlineNanos, CompletableFuture<Void> reply) {}
+    private record Waiter(long sequence, long deadlineNanos, CompletableFuture<Void> reply) {}
 
     private final UUID self;
     private final LeaseSubject subject;
-    // Reads come here from any thread.
-    private volatile @Nullable Held held;
-    // The leadership that has ended, if it had outlasted all older leases.
-    private volatile @Nullable Leading givenUp;
-
     private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
     private @Nullable Leading leading;
-    // When every older lease has ended, and whether that is past.
+    // When no lease of an earlier leader can hold any more, and whether that is past.
     private long readyAtNanos;
     private boolean ready;
     private @Nullable Round open;
     private long confirmedSequence;
-    private long oldestValidSequence;
-    private @Nullable Long untilNanos;
 
     GroupLease(UUID self, LeaseSubject subject) {
         this.self = self;
@@ -103,30 +92,12 @@ final class GroupLease {
         return !ready && which.equals(leading);
     }
 
-    void olderLeasesEnded(long nowNanos) {
+    void olderLeasesEnded() {
         ready = true;
-        readyAtNanos = nowNanos;
-        if (untilNanos != null) {
-            held = new Held(nowNanos, untilNanos);
-        }
-    }
-
-    /** See {@link io.mirach.raft.ReadLease.Question#GIVEN_UP}; any thread. */
-    boolean hasGivenUp(long term) {
-        // In this order: no lease begins in a term that this replica has left.
-        Leading last = subject.currentTerm() > term ? givenUp : null;
-        return last != null && last.term == term;
-    }
-
-    /** Whether the lease holds; any thread. */
-    boolean holds(long nowNanos) {
-        Held now = held;
-        return now != null && nowNanos - now.fromNanos >= 0 && nowNanos - now.untilNanos < 0;
     }
 
     void begin(Leading begun, long olderLeasesEndNanos) {
-        givenUp = null;
-        drop(Long.MAX_VALUE);
+
         // What an earlier term confirmed says nothing about this one.
         confirmedSequence = 0;
         leading = begun;
@@ -135,12 +106,9 @@ final class GroupLease {
         open = null;
     }
 
-    /** Leads no more: nothing is held, and whoever waits is told. */
+    /** Leads no more: whoever waits is told. */
     void end(Optional<UUID> leaderHint) {
-        drop(Long.MAX_VALUE);
-        if (ready) {
-            givenUp = leading;
-        }
+
         ready = false;
         leading = null;
         open = null;
@@ -154,15 +122,8 @@ final class GroupLease {
         }
     }
 
-    /** Forgets what was confirmed; rounds before {@code sequence} confirm nothing any more. */
-    void drop(long sequence) {
-        held = null;
-        untilNanos = null;
-        oldestValidSequence = sequence;
-    }
-
-    void await(boolean strict, long sequence, long deadlineNanos, CompletableFuture<Void> reply) {
-        waiters.add(new Waiter(strict, sequence, deadlineNanos, reply));
+    void await(long sequence, long deadlineNanos, CompletableFuture<Void> reply) {
+        waiters.add(new Waiter(sequence, deadlineNanos, reply));
     }
 
     boolean hasWaiters() {
@@ -184,11 +145,9 @@ final class GroupLease {
         return decided && waiters.peekLast().sequence > open.sequence;
     }
 
-    Round newRound(long sequence, long sentNanos) {
-        if (oldestValidSequence == Long.MAX_VALUE) {
-            oldestValidSequence = sequence;
-        }
-        open = new Round(sequence, sentNanos);
+    Round newRound(long sequence) {
+
+        open = new Round(sequence);
         return open;
     }
 
@@ -202,28 +161,22 @@ final class GroupLease {
     /**
      * Takes what {@code round} has learned so far.
      *
-     * @param holdNanos how long a confirmed lease holds from the time its question was sent
      * @return false if this replica leads no more
      */
-    boolean evaluate(Round round, long holdNanos) {
+    boolean evaluate(Round round) {
         if (!round.leading.equals(leading) || round.confirmedByMajority) {
             return true;
         }
-        // This replica's own confirmation: it leads and its term is still the lease's, so it has
+        // This replica's own confirmation: it leads and its term is still the same, so it has
         // voted for nobody since the question was sent.
         if (!subject.leads() || subject.currentTerm() != round.leading.term) {
             return false;
         }
-        if (round.sequence < oldestValidSequence || !majorityConfirms(round.confirmed)) {
+        if (!majorityConfirms(round.confirmed)) {
             return true;
         }
         round.confirmedByMajority = true;
         confirmedSequence = Math.max(confirmedSequence, round.sequence);
-        long until = round.sentNanos + holdNanos;
-        if (untilNanos == null || until - untilNanos > 0) {
-            untilNanos = until;
-            held = new Held(readyAtNanos, until);
-        }
         return true;
     }
 
@@ -243,14 +196,13 @@ final class GroupLease {
     }
 
     /** Lets go the reads that may be answered now. */
-    void release(long nowNanos) {
-        if (leading == null || nowNanos - readyAtNanos < 0) {
+    void release() {
+        if (!ready) {
             return;
         }
-        boolean holds = holds(nowNanos);
         for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
             Waiter waiter = each.next();
-            if (waiter.sequence <= confirmedSequence || (holds && !waiter.strict)) {
+            if (waiter.sequence <= confirmedSequence) {
                 each.remove();
                 waiter.reply.complete(null);
             }

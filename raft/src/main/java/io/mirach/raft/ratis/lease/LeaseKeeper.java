@@ -17,31 +17,27 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the read leases of one data dir, and answers the peers that ask for theirs. The argument
- * why a lease is safe:
+ * Has majorities confirm that one data dir leads its groups, and answers the peers that ask the
+ * same. A read that waits for such a round trusts no clock:
  *
  * <ol>
  *   <li>A peer confirms (group, term) only while its own term is that one. So when it votes for a
  *       later leader, it does so after the question was sent.
  *   <li>A later leader needs a vote from at least one peer of every majority that confirmed, so it
- *       is elected after the question was sent, and it answers nothing for the lease time after
- *       that. The lease ends before: at the question's send time plus the lease time, less a margin
- *       for clocks that run at different speeds.
+ *       is elected after the question was sent, and after the read began.
  *   <li>Within its term the leader alone answers, and its applied state holds all that it and
  *       earlier leaders acknowledged, once its term's first entry is applied.
  * </ol>
  *
- * The first leader of a group need not wait: if its first entry is the log's first, then no earlier
- * leader ever committed anything, so none had a lease. The wait also ends when the leader of the
- * previous term says that it has given up its lease. It says so only if its own wait had ended.
+ * A leader of release 0.6.0 takes a round for a lease, and answers without asking while that lasts.
+ * So a new leader answers nothing for the lease time, until {@link #noLeasesHold} is called. The
+ * first leader of a group need not wait.
  *
- * <p>{@link #confirm} and {@link #readable} are called by any thread; all else runs on the lease
- * thread.
+ * <p>The public methods are for any thread; all else runs on the lease thread.
  */
 public final class LeaseKeeper implements ReadLease {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseKeeper.class);
@@ -49,32 +45,24 @@ public final class LeaseKeeper implements ReadLease {
     /** Reads that wait in one group; beyond it they are refused with BACK_PRESSURED. */
     static final int MAX_WAITING_READS = 16 * 1024;
 
-    // Of the lease time, for monotonic clocks that run at different speeds: 10 %.
-    private static final int DRIFT_MARGIN_DIVISOR = 10;
-    // The wall clock moving against the monotonic one means that the latter may have stood still.
-    private static final long MAX_CLOCK_STEP_MS = 50;
     // Questions to one peer without an answer; beyond it the peer is not asked until some age out.
-    // Each group adds one, since its strict reads may have a question of their own under way.
+    // Each group adds one, since its reads may have a question of their own under way.
     private static final int MAX_UNANSWERED = 16;
-    // Until a predecessor is asked again, who may not have heard of the election yet. It doubles.
-    private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
-
-    private static final CompletableFuture<Void> HOLDS = CompletableFuture.completedFuture(null);
 
     private final UUID self;
     private final Channel channel;
     private final LeaseTimer timer;
     private final long leaseNanos;
-    private final long holdNanos;
+
     private final long intervalNanos;
-    private final long startNanos;
+    private volatile boolean leasesMayHold = true;
 
     private final Map<UUID, Entry> entries = new ConcurrentHashMap<>();
 
     // Confined to the lease thread.
     private final Map<UUID, List<Long>> unanswered = new HashMap<>();
     private long sequence;
-    private long clockOffsetMs;
+
     private boolean roundsScheduled;
     private boolean closed;
 
@@ -93,10 +81,8 @@ public final class LeaseKeeper implements ReadLease {
         this.channel = channel;
         this.timer = timer;
         this.leaseNanos = lease.toNanos();
-        this.holdNanos = leaseNanos - leaseNanos / DRIFT_MARGIN_DIVISOR;
+
         this.intervalNanos = interval.toNanos();
-        this.startNanos = timer.nanoTime();
-        this.clockOffsetMs = clockOffsetMs();
     }
 
     public void start() {
@@ -150,14 +136,12 @@ public final class LeaseKeeper implements ReadLease {
     }
 
     /** See {@link io.mirach.raft.ReplicatedLog#readable}. */
-    public CompletableFuture<Void> readable(UUID groupId, boolean strict) {
+    public CompletableFuture<Void> readable(UUID groupId) {
         Entry entry = entries.get(groupId);
         if (entry == null) {
             return refused(Reason.NO_SUCH_GROUP, Optional.empty());
         }
-        if (!strict && entry.lease.holds(timer.nanoTime())) {
-            return HOLDS;
-        }
+
         LeaseSubject subject = entry.lease.subject();
         if (!subject.leads()) {
             return refused(Reason.NOT_LEADER, subject.leaderHint());
@@ -169,27 +153,25 @@ public final class LeaseKeeper implements ReadLease {
         CompletableFuture<Void> reply = new CompletableFuture<>();
         CompletableFuture<Void> counted =
                 reply.whenComplete((done, failure) -> entry.waiting.decrementAndGet());
-        timer.execute(() -> await(entry, strict, reply));
+        timer.execute(() -> await(entry, reply));
         return counted;
     }
 
     @Override
-    public Set<UUID> confirm(UUID from, Question question, List<Claim> claims) {
+    public Set<UUID> confirm(UUID from, List<Claim> claims) {
         Set<UUID> confirmed = new HashSet<>();
         for (Claim claim : claims) {
             Entry entry = entries.get(claim.groupId());
-            if (entry != null && confirms(entry.lease, question, claim.term())) {
+            if (entry != null && isVoterIn(entry.lease.subject(), claim.term())) {
                 confirmed.add(claim.groupId());
             }
         }
         return confirmed;
     }
 
-    private boolean confirms(GroupLease lease, Question question, long term) {
-        return switch (question) {
-            case CURRENT -> isVoterIn(lease.subject(), term);
-            case GIVEN_UP -> lease.hasGivenUp(term);
-        };
+    @Override
+    public void noLeasesHold() {
+        leasesMayHold = false;
     }
 
     private boolean isVoterIn(LeaseSubject subject, long term) {
@@ -210,8 +192,7 @@ public final class LeaseKeeper implements ReadLease {
             return;
         }
         GroupLease lease = entry.lease;
-        long now = timer.nanoTime();
-        long readyAt = first ? now : electedNanos + leaseNanos;
+        long readyAt = leasesMayHold && !first ? electedNanos + leaseNanos : timer.nanoTime();
         GroupLease.Leading leading = new GroupLease.Leading(election, term);
         lease.begin(leading, readyAt);
         if (!stillLeads(lease)) {
@@ -219,7 +200,6 @@ public final class LeaseKeeper implements ReadLease {
         }
         ask(List.of(lease));
         awaitOlderLeases(lease, leading);
-        lease.peersToAsk().forEach(peer -> askIfGivenUp(lease, leading, peer, FIRST_PAUSE_NANOS));
     }
 
     private void awaitOlderLeases(GroupLease lease, GroupLease.Leading leading) {
@@ -235,33 +215,10 @@ public final class LeaseKeeper implements ReadLease {
         }
     }
 
-    /**
-     * Ends the wait early if this peer is the predecessor. A peer that fails is not asked again.
-     */
-    private void askIfGivenUp(
-            GroupLease lease, GroupLease.Leading leading, UUID peer, long pauseNanos) {
-        if (!lease.awaitsOlderLeases(leading)) {
-            return;
-        }
-        // Only this term will do: any other in between may have had a leader too.
-        Claim before = new Claim(lease.subject().groupId(), leading.term() - 1);
-        Runnable again = () -> askIfGivenUp(lease, leading, peer, 2 * pauseNanos);
-        Consumer<Set<UUID>> heard =
-                confirmed -> {
-                    if (!confirmed.contains(before.groupId())) {
-                        timer.schedule(again, pauseNanos);
-                    } else if (lease.awaitsOlderLeases(leading)) {
-                        ready(lease);
-                    }
-                };
-        send(peer, Question.GIVEN_UP, List.of(before))
-                .thenAccept(confirmed -> timer.execute(() -> heard.accept(confirmed)));
-    }
-
     private void ready(GroupLease lease) {
-        lease.olderLeasesEnded(timer.nanoTime());
+        lease.olderLeasesEnded();
         lease.subject().mayAnswer(requireNonNull(lease.leading()).election());
-        lease.release(timer.nanoTime());
+        lease.release();
         scheduleRounds();
     }
 
@@ -277,7 +234,7 @@ public final class LeaseKeeper implements ReadLease {
         return false;
     }
 
-    private void await(Entry entry, boolean strict, CompletableFuture<Void> reply) {
+    private void await(Entry entry, CompletableFuture<Void> reply) {
         GroupLease lease = entry.lease;
         if (closed || entries.get(lease.subject().groupId()) != entry) {
             reply.completeExceptionally(
@@ -294,9 +251,8 @@ public final class LeaseKeeper implements ReadLease {
         if (lease.leading() != null && lease.readyAtNanos() - now > 0) {
             deadline = lease.readyAtNanos() + 2 * leaseNanos;
         }
-        // Only a round that starts later than the call proves anything to a strict read.
-        lease.await(strict, sequence + 1, deadline, reply);
-        lease.release(now);
+        // Only a round that starts later than the call proves anything.
+        lease.await(sequence + 1, deadline, reply);
         scheduleRounds();
     }
 
@@ -328,30 +284,19 @@ public final class LeaseKeeper implements ReadLease {
         try {
             tick();
         } catch (RuntimeException e) {
-            LOG.error("The read leases could not be renewed; reads wait", e);
+            LOG.error("Peers could not be asked to confirm leaders; reads wait", e);
         } finally {
             timer.schedule(this::tickAndRepeat, intervalNanos);
         }
     }
 
-    /** Renews what is led, drops what the clocks make doubtful, and lets late waiters go. */
+    /** Asks for all that is led, since the answers carry write gates, and lets late waiters go. */
     void tick() {
         long now = timer.nanoTime();
-        long offset = clockOffsetMs();
-        boolean clockStepped = Math.abs(offset - clockOffsetMs) > MAX_CLOCK_STEP_MS;
-        if (clockStepped) {
-            LOG.warn(
-                    "The wall clock moved by {} ms against the monotonic one: all read leases are"
-                            + " dropped and asked for again",
-                    offset - clockOffsetMs);
-        }
-        clockOffsetMs = offset;
         List<GroupLease> led = new ArrayList<>();
         for (Entry entry : entries.values()) {
             GroupLease lease = entry.lease;
-            if (clockStepped) {
-                lease.drop(sequence + 1);
-            }
+
             if (lease.leading() != null && stillLeads(lease)) {
                 led.add(lease);
             } else if (lease.hasWaiters() && !lease.subject().leads()) {
@@ -364,17 +309,13 @@ public final class LeaseKeeper implements ReadLease {
         }
     }
 
-    private long clockOffsetMs() {
-        return timer.wallTimeMs() - (timer.nanoTime() - startNanos) / 1_000_000;
-    }
-
     /** Sends each peer one message with all that concerns it. */
     private void ask(List<GroupLease> leases) {
         sequence++;
         long sent = timer.nanoTime();
         Map<UUID, List<GroupLease.Round>> rounds = new HashMap<>();
         for (GroupLease lease : leases) {
-            GroupLease.Round round = lease.newRound(sequence, sent);
+            GroupLease.Round round = lease.newRound(sequence);
             for (UUID peer : lease.peersToAsk()) {
                 if (mayAsk(peer, sent)) {
                     round.asked();
@@ -398,7 +339,7 @@ public final class LeaseKeeper implements ReadLease {
             claims.add(new Claim(round.lease().subject().groupId(), round.leading.term()));
         }
         requireNonNull(unanswered.get(peer)).add(sent);
-        CompletableFuture<Set<UUID>> answer = send(peer, Question.CURRENT, claims);
+        CompletableFuture<Set<UUID>> answer = send(peer, claims);
         answer.whenComplete(
                 (confirmed, failure) ->
                         timer.execute(
@@ -410,9 +351,9 @@ public final class LeaseKeeper implements ReadLease {
                                                 failure == null ? confirmed : Set.of())));
     }
 
-    private CompletableFuture<Set<UUID>> send(UUID peer, Question question, List<Claim> claims) {
+    private CompletableFuture<Set<UUID>> send(UUID peer, List<Claim> claims) {
         try {
-            return channel.ask(self, peer, question, claims);
+            return channel.ask(self, peer, claims);
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -431,8 +372,8 @@ public final class LeaseKeeper implements ReadLease {
 
     private void evaluate(GroupLease.Round round) {
         GroupLease lease = round.lease();
-        if (lease.evaluate(round, holdNanos)) {
-            lease.release(timer.nanoTime());
+        if (lease.evaluate(round)) {
+            lease.release();
         } else if (round.leading.equals(lease.leading())) {
             stillLeads(lease);
         }

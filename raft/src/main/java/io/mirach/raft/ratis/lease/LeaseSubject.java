@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
-/** What the read lease needs to know of a group. Thread-safe; never blocks. */
+/** What a {@link LeaseKeeper} needs to know of a group. Thread-safe; never blocks. */
 public interface LeaseSubject {
     UUID groupId();
 
@@ -29,6 +29,6 @@ public interface LeaseSubject {
     /** The wait for older leases has ended: this replica may answer since {@code election}. */
     void mayAnswer(long election);
 
-    /** The lease found that this replica leads no more since {@code election}. */
+    /** A round has found that this replica leads no more since {@code election}. */
     void leadsNoMore(long election);
 }

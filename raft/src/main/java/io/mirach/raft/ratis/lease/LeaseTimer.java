@@ -5,13 +5,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Time and the one thread of the read leases; tests give their own. */
+/** Time and the one thread of a {@link LeaseKeeper}; tests give their own. */
 public interface LeaseTimer extends Executor, AutoCloseable {
     /** The monotonic clock, in nanoseconds; compare by difference only. */
     long nanoTime();
-
-    /** The wall clock, in milliseconds: only to notice that the monotonic one stood still. */
-    long wallTimeMs();
 
     /** Runs {@code task} on the lease thread after {@code delayNanos}. */
     void schedule(Runnable task, long delayNanos);
@@ -29,11 +26,6 @@ public interface LeaseTimer extends Executor, AutoCloseable {
             @Override
             public long nanoTime() {
                 return System.nanoTime();
-            }
-
-            @Override
-            public long wallTimeMs() {
-                return System.currentTimeMillis();
             }
 
             @Override

@@ -1,4 +1,4 @@
-/** Read leases, by which a leader answers reads without a log entry. */
+/** Rounds in which a majority confirms a leader, so that it answers reads without a log entry. */
 @NullMarked
 package io.mirach.raft.ratis.lease;
 

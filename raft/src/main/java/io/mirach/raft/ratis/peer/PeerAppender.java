@@ -98,6 +98,11 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
                 isRunning() ? past.distrust(votes) : Optional.empty());
     }
 
+    /** Whether the follower's history was found to agree, on the present connection. */
+    public boolean sharesHistory() {
+        return isRunning() && past.agrees();
+    }
+
     // ---- LogAppender ----
 
     /** Begins to send. The daemon that Ratis's own appenders run in is never started. */

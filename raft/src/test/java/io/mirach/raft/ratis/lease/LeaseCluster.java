@@ -1,7 +1,6 @@
 package io.mirach.raft.ratis.lease;
 
 import io.mirach.raft.ReadLease.Claim;
-import io.mirach.raft.ReadLease.Question;
 import io.mirach.raft.ratis.VirtualTime;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,8 +46,7 @@ final class LeaseCluster {
             keeper =
                     new LeaseKeeper(
                             id,
-                            (from, to, question, claims) ->
-                                    ask(this, replica(to), question, claims),
+                            (from, to, claims) -> ask(this, replica(to), claims),
                             clock,
                             LEASE,
                             INTERVAL);
@@ -75,8 +73,8 @@ final class LeaseCluster {
             }
         }
 
-        CompletableFuture<Void> read(boolean strict) {
-            CompletableFuture<Void> reply = keeper.readable(group, strict);
+        CompletableFuture<Void> read() {
+            CompletableFuture<Void> reply = keeper.readable(group);
             time.settle();
             return reply;
         }
@@ -144,8 +142,7 @@ final class LeaseCluster {
         return replicas.stream().filter(each -> each.id.equals(id)).findFirst().orElseThrow();
     }
 
-    private CompletableFuture<Set<UUID>> ask(
-            Replica from, Replica to, Question question, List<Claim> claims) {
+    private CompletableFuture<Set<UUID>> ask(Replica from, Replica to, List<Claim> claims) {
         questions.merge(to.id, 1, Integer::sum);
         CompletableFuture<Set<UUID>> answer = new CompletableFuture<>();
         if (to.silent) {
@@ -159,7 +156,7 @@ final class LeaseCluster {
         time.after(
                 delay.toNanos(),
                 () -> {
-                    Set<UUID> confirmed = to.keeper.confirm(from.id, question, claims);
+                    Set<UUID> confirmed = to.keeper.confirm(from.id, claims);
                     time.after(delay.toNanos(), () -> answer.complete(confirmed));
                 });
         return answer;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.raft.ReadLease.Claim;
-import io.mirach.raft.ReadLease.Question;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
 import io.mirach.raft.ratis.lease.LeaseCluster.Replica;
@@ -63,137 +62,44 @@ class ReadLeaseTest {
     void firstLeaderOfAGroupAnswersOnceAMajorityConfirmed() {
         lead(a, 1, true);
         assertThat(a.mayAnswerNow()).isTrue();
-        CompletableFuture<Void> read = a.read(false);
+        CompletableFuture<Void> read = a.read();
         assertThat(read).isNotDone();
-        pass(2);
+        pass(4);
         assertThat(granted(read)).isTrue();
-        assertThat(granted(a.read(false))).isTrue();
+        assertThat(answers(a)).isTrue();
     }
 
     @Test
     void newLeaderAnswersNothingBeforeOlderLeasesEnded() {
         lead(a, 7, false);
-        CompletableFuture<Void> read = a.read(false);
-        CompletableFuture<Void> strictRead = a.read(true);
+        CompletableFuture<Void> read = a.read();
         pass(499);
         assertThat(a.answering).isEmpty();
         assertThat(read).isNotDone();
-        assertThat(strictRead).isNotDone();
         pass(1);
         assertThat(a.mayAnswerNow()).isTrue();
         assertThat(granted(read)).isTrue();
-        assertThat(granted(strictRead)).isTrue();
     }
 
     @Test
-    void successorAnswersOnceItsPredecessorHasGivenUp() {
-        lead(a, 1, true);
-        pass(50);
-        lead(b, 2, false);
-        CompletableFuture<Void> read = b.read(false);
-        assertThat(b.answering).isEmpty();
-        pass(2);
-        assertThat(b.mayAnswerNow()).isTrue();
-        assertThat(granted(read)).isTrue();
-        assertThat(b.keeper.readable(cluster.group, false)).isCompleted();
-        lead(c, 3, false);
-        pass(2);
-        assertThat(c.mayAnswerNow()).isTrue();
-        pass(1000);
-        assertThat(c.answering).hasSize(1);
+    void newLeaderDoesNotWaitOnceNoLeasesHold() {
+        a.keeper.noLeasesHold();
+        lead(a, 7, false);
+        assertThat(a.mayAnswerNow()).isTrue();
+        assertThat(answers(a)).isTrue();
     }
 
     @Test
-    void predecessorThatStillHasItsLeaseIsAskedAgain() {
+    void peersAreAskedWithoutReadsToo() {
         lead(a, 1, true);
-        pass(10);
-        // Raft has the new term; the lease has not heard of it.
-        a.term = 2;
-        b.lead(2, false);
-        pass(20);
-        assertThat(granted(a.read(false))).isTrue();
-        assertThat(b.answering).isEmpty();
-        a.follow(2, b.id);
-        pass(30);
-        assertThat(b.mayAnswerNow()).isTrue();
+        pass(1050);
+        assertThat(cluster.questionsTo(b)).isEqualTo(11);
     }
 
-    @Test
-    void predecessorThatWasStillWaitingShortensNoWait() {
-        lead(a, 1, true);
-        pass(10);
-        c.follow(2, b.id);
-        b.lead(2, false);
-        pass(10);
-        b.follow(3, c.id);
-        c.lead(3, false);
-        assertWaitsTheWholeLeaseTime(c);
-    }
-
-    @Test
-    void leaderOfAnEarlierTermShortensNoWait() {
-        lead(a, 1, true);
-        lead(b, 2, false);
-        pass(10);
-        a.follow(3, c.id);
-        c.lead(3, false);
-        assertWaitsTheWholeLeaseTime(c);
-    }
-
-    @Test
-    void unreachablePredecessorShortensNoWait() {
-        lead(a, 1, true);
-        a.reachable = false;
-        lead(b, 2, false);
-        assertWaitsTheWholeLeaseTime(b);
-    }
-
-    @Test
-    void lateAnswerCountsForNoLaterElection() {
-        lead(a, 1, true);
-        cluster.delay = Duration.ofMillis(100);
-        lead(b, 2, false);
-        lead(c, 3, false);
-        lead(b, 4, false);
-        assertWaitsTheWholeLeaseTime(b);
-    }
-
-    private void assertWaitsTheWholeLeaseTime(Replica elected) {
-        pass(499);
-        assertThat(elected.answering).isEmpty();
-        pass(1);
-        assertThat(elected.mayAnswerNow()).isTrue();
-    }
-
-    @Test
-    void leaseEndsBeforeTheLeaseTimeAfterTheQuestionWasSent() {
-        lead(a, 1, true);
-        pass(50);
-        assertThat(granted(a.read(false))).isTrue();
-        b.reachable = false;
-        c.reachable = false;
-        // Sent at 0, so it ends at 450: the lease time less a tenth.
-        pass(399);
-        assertThat(granted(a.read(false))).isTrue();
-        pass(1);
-        assertThat(granted(a.read(false))).isFalse();
-    }
-
-    @Test
-    void slowAnswerCountsFromTheTimeOfTheQuestion() {
-        cluster.delay = Duration.ofMillis(200);
-        lead(a, 1, true);
-        pass(399);
-        assertThat(granted(a.read(false))).isFalse();
-        pass(1);
-        assertThat(granted(a.read(false))).isTrue();
-        // The answers to later questions never come.
-        b.reachable = false;
-        c.reachable = false;
-        b.term = 9;
-        c.term = 9;
-        pass(50);
-        assertThat(granted(a.read(false))).isFalse();
+    private boolean answers(Replica replica) {
+        CompletableFuture<Void> read = replica.read();
+        pass(110);
+        return granted(read);
     }
 
     @Test
@@ -201,7 +107,7 @@ class ReadLeaseTest {
         b.reachable = false;
         c.reachable = false;
         lead(a, 1, true);
-        CompletableFuture<Void> read = a.read(false);
+        CompletableFuture<Void> read = a.read();
         pass(990);
         assertThat(read).isNotDone();
         pass(110);
@@ -213,20 +119,9 @@ class ReadLeaseTest {
         cluster = new LeaseCluster(1);
         Replica alone = cluster.replicas.get(0);
         alone.lead(1, true);
-        assertThat(granted(alone.read(false))).isTrue();
-        assertThat(granted(alone.read(true))).isTrue();
+        assertThat(granted(alone.read())).isTrue();
         pass(2000);
-        assertThat(granted(alone.read(false))).isTrue();
-    }
-
-    @Test
-    void leaseIsRenewedForAsLongAsPeersConfirm() {
-        lead(a, 1, true);
-        pass(5);
-        for (int i = 0; i < 100; i++) {
-            pass(50);
-            assertThat(granted(a.read(false))).isTrue();
-        }
+        assertThat(answers(alone)).isTrue();
     }
 
     @Test
@@ -236,7 +131,7 @@ class ReadLeaseTest {
         b.term = 2;
         c.term = 2;
         pass(500);
-        assertThat(granted(a.read(false))).isFalse();
+        assertThat(answers(a)).isFalse();
     }
 
     @Test
@@ -244,16 +139,14 @@ class ReadLeaseTest {
         b.term = 4;
         UUID other = UUID.randomUUID();
         List<Claim> claims = List.of(new Claim(cluster.group, 4), new Claim(other, 4));
-        assertThat(b.keeper.confirm(a.id, Question.CURRENT, claims)).containsExactly(cluster.group);
-        assertThat(b.keeper.confirm(a.id, Question.CURRENT, List.of(new Claim(cluster.group, 3))))
-                .isEmpty();
-        assertThat(b.keeper.confirm(a.id, Question.CURRENT, List.of(new Claim(cluster.group, 5))))
-                .isEmpty();
+        assertThat(b.keeper.confirm(a.id, claims)).containsExactly(cluster.group);
+        assertThat(b.keeper.confirm(a.id, List.of(new Claim(cluster.group, 3)))).isEmpty();
+        assertThat(b.keeper.confirm(a.id, List.of(new Claim(cluster.group, 5)))).isEmpty();
         b.configurations = List.of(Set.of(a.id, c.id));
-        assertThat(b.keeper.confirm(a.id, Question.CURRENT, claims)).isEmpty();
+        assertThat(b.keeper.confirm(a.id, claims)).isEmpty();
         b.configurations = List.of(Set.of(a.id, b.id, c.id));
         b.alive = false;
-        assertThat(b.keeper.confirm(a.id, Question.CURRENT, claims)).isEmpty();
+        assertThat(b.keeper.confirm(a.id, claims)).isEmpty();
     }
 
     @Test
@@ -267,19 +160,19 @@ class ReadLeaseTest {
         cluster.replicas.addAll(List.of(d, e));
         a.configurations = List.of(Set.of(a.id, d.id, e.id), before);
         pass(500);
-        assertThat(granted(a.read(false))).isFalse();
+        assertThat(answers(a)).isFalse();
         d.term = 1;
         d.configurations = a.configurations;
         pass(110);
-        assertThat(granted(a.read(false))).isTrue();
+        assertThat(answers(a)).isTrue();
     }
 
     @Test
-    void strictReadAsksAlthoughTheLeaseHolds() {
+    void eachReadNeedsAQuestion() {
         lead(a, 1, true);
         pass(50);
         int before = cluster.questionsTo(b);
-        CompletableFuture<Void> read = a.read(true);
+        CompletableFuture<Void> read = a.read();
         assertThat(read).isNotDone();
         assertThat(cluster.questionsTo(b)).isEqualTo(before + 1);
         pass(2);
@@ -287,13 +180,13 @@ class ReadLeaseTest {
     }
 
     @Test
-    void questionSentBeforeAStrictReadDoesNotServeIt() {
+    void questionSentBeforeAReadDoesNotServeIt() {
         cluster.delay = Duration.ofMillis(20);
         lead(a, 1, true);
         pass(145); // A question was sent at 100, its answers arrived at 140.
-        CompletableFuture<Void> first = a.read(true); // Its question: at 145.
+        CompletableFuture<Void> first = a.read(); // Its question: at 145.
         pass(10);
-        CompletableFuture<Void> second = a.read(true); // Must not be served by that one.
+        CompletableFuture<Void> second = a.read(); // Must not be served by that one.
         b.reachable = false;
         c.reachable = false;
         pass(30);
@@ -302,13 +195,13 @@ class ReadLeaseTest {
     }
 
     @Test
-    void manyStrictReadsShareFewQuestions() {
+    void manyReadsShareFewQuestions() {
         lead(a, 1, true);
         pass(50);
         int before = cluster.questionsTo(b);
         List<CompletableFuture<Void>> reads = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
-            reads.add(a.keeper.readable(cluster.group, true));
+            reads.add(a.keeper.readable(cluster.group));
         }
         cluster.time.settle();
         pass(4);
@@ -317,12 +210,12 @@ class ReadLeaseTest {
     }
 
     @Test
-    void strictReadIsRefusedWhenNoMajorityConfirms() {
+    void readIsRefusedWhenNoMajorityConfirms() {
         lead(a, 1, true);
         pass(50);
         b.reachable = false;
         c.reachable = false;
-        CompletableFuture<Void> read = a.read(true);
+        CompletableFuture<Void> read = a.read();
         pass(1200);
         assertThat(refusal(read)).isEqualTo(Reason.NOT_READY);
     }
@@ -332,8 +225,7 @@ class ReadLeaseTest {
         b.reachable = false;
         c.reachable = false;
         lead(a, 1, true);
-        a.read(false);
-        a.read(true);
+        a.read();
         int before = cluster.questionsTo(b);
         pass(1000);
         assertThat(cluster.questionsTo(b) - before).isLessThanOrEqualTo(12);
@@ -346,41 +238,13 @@ class ReadLeaseTest {
         pass(60_000);
         // At most 16 questions without an answer in four lease times.
         assertThat(cluster.questionsTo(b)).isLessThanOrEqualTo(16 * 31);
-        assertThat(granted(a.read(false))).isTrue();
-    }
-
-    @Test
-    void wallClockThatJumpsDropsTheLease() {
-        lead(a, 1, true);
-        pass(50);
-        b.reachable = false;
-        c.reachable = false;
-        a.clock.stepWallClock(51);
-        assertThat(granted(a.read(false))).isTrue();
-        pass(55); // The next look at the clocks.
-        assertThat(granted(a.read(false))).isFalse();
-        b.reachable = true;
-        pass(110);
-        assertThat(granted(a.read(false))).isTrue();
-    }
-
-    @Test
-    void answersToQuestionsFromBeforeAClockJumpRenewNothing() {
-        cluster.delay = Duration.ofMillis(60);
-        lead(a, 1, true);
-        pass(90);
-        a.clock.stepWallClock(-1000);
-        pass(15); // Looked at 100; the first question's answers arrive at 120.
-        b.reachable = false;
-        c.reachable = false;
-        pass(30);
-        assertThat(granted(a.read(false))).isFalse();
+        assertThat(answers(a)).isTrue();
     }
 
     @Test
     void lostLeadershipRefusesWhatWaitsAndNamesTheLeader() {
         lead(a, 3, false);
-        CompletableFuture<Void> read = a.read(false);
+        CompletableFuture<Void> read = a.read();
         a.follow(4, b.id);
         assertThat(refusal(read)).isEqualTo(Reason.NOT_LEADER);
         assertThatThrownBy(read::join)
@@ -389,14 +253,14 @@ class ReadLeaseTest {
                         RefusedException.class, e -> assertThat(e.leaderHint()).contains(b.id));
         pass(1000);
         assertThat(a.answering).isEmpty();
-        assertThat(refusal(a.read(false))).isEqualTo(Reason.NOT_LEADER);
+        assertThat(refusal(a.read())).isEqualTo(Reason.NOT_LEADER);
     }
 
     @Test
     void leaderUnseatedUnnoticedFindsOutAtTheNextLook() {
         lead(a, 3, false);
         a.leads = false; // Nobody told the lease.
-        CompletableFuture<Void> read = a.keeper.readable(cluster.group, false);
+        CompletableFuture<Void> read = a.keeper.readable(cluster.group);
         pass(110);
         assertThat(refusal(read)).isEqualTo(Reason.NOT_LEADER);
         assertThat(a.told).containsExactly(1L);
@@ -412,7 +276,7 @@ class ReadLeaseTest {
         b.reachable = false;
         c.reachable = false;
         pass(2000);
-        assertThat(granted(a.read(false))).isFalse();
+        assertThat(answers(a)).isFalse();
     }
 
     @Test
@@ -420,24 +284,22 @@ class ReadLeaseTest {
         lead(a, 3, false);
         List<CompletableFuture<Void>> reads = new ArrayList<>();
         for (int i = 0; i < LeaseKeeper.MAX_WAITING_READS; i++) {
-            reads.add(a.keeper.readable(cluster.group, false));
+            reads.add(a.keeper.readable(cluster.group));
         }
-        assertThat(refusal(a.keeper.readable(cluster.group, false)))
-                .isEqualTo(Reason.BACK_PRESSURED);
+        assertThat(refusal(a.keeper.readable(cluster.group))).isEqualTo(Reason.BACK_PRESSURED);
         pass(600);
         assertThat(reads).allMatch(ReadLeaseTest::granted);
-        assertThat(granted(a.read(false))).isTrue();
+        assertThat(answers(a)).isTrue();
     }
 
     @Test
     void readOfAGroupThatIsNotHereIsRefused() {
-        assertThat(refusal(a.keeper.readable(UUID.randomUUID(), false)))
-                .isEqualTo(Reason.NO_SUCH_GROUP);
+        assertThat(refusal(a.keeper.readable(UUID.randomUUID()))).isEqualTo(Reason.NO_SUCH_GROUP);
         lead(a, 3, false);
-        CompletableFuture<Void> read = a.read(false);
+        CompletableFuture<Void> read = a.read();
         a.keeper.remove(cluster.group);
         cluster.time.settle();
         assertThat(read).isCompletedExceptionally();
-        assertThat(refusal(a.read(false))).isEqualTo(Reason.NO_SUCH_GROUP);
+        assertThat(refusal(a.read())).isEqualTo(Reason.NO_SUCH_GROUP);
     }
 }

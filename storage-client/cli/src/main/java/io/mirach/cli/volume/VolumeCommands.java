@@ -124,7 +124,7 @@ public final class VolumeCommands {
                 description = "Also attach it at this gateway, and print its NBD URIs.")
         Optional<String> attach = Optional.empty();
 
-        @Mixin OptionFlags.OfCreate options = new OptionFlags.OfCreate();
+        @Mixin OptionFlags options = new OptionFlags();
 
         @Mixin LabelOptions labels = new LabelOptions();
 

@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
             "  mirach volume set vm1 --read-iops 2000 --write-iops 1000 --write-rate 100MiB",
             "  mirach volume set vm1 --burst 60s            allow a minute of burst credit",
             "  mirach volume set vm1 --write-iops none",
-            "  mirach volume set vm1 --strict-reads=on",
+            "  mirach volume set vm1 --stripes 8",
             "  mirach volume set vm1 --project web --tag env=live --untag owner"
         })
 final class VolumeSetCommand extends ChangeCommand {
@@ -84,7 +84,7 @@ final class VolumeSetCommand extends ChangeCommand {
                             + " to 1h. Default for a new volume: 1s.")
     Optional<String> burst = Optional.empty();
 
-    @Mixin OptionFlags.OfSet options = new OptionFlags.OfSet();
+    @Mixin OptionFlags options = new OptionFlags();
 
     @Mixin LabelOptions labels = new LabelOptions();
 
@@ -107,7 +107,7 @@ final class VolumeSetCommand extends ChangeCommand {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e)
                     .withRemedy("see 'mirach volume set --help'");
         }
-        VolumeOptions.Change plain = options.change(name);
+        VolumeOptions.Change plain = options.change();
         if (limits.changesNothing() && labelling.changesNothing() && plain.changesNothing()) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, "no setting is named")
                     .withRemedy(
@@ -185,8 +185,8 @@ final class VolumeSetCommand extends ChangeCommand {
     }
 
     private static String told(VolumeOptions options, String limits, VolumeLabels labels) {
-        return String.join(", ", OptionFlags.worded(options, 0))
-                + ", limits "
+        return OptionFlags.worded(options, 0).map(line -> line + ", ").orElse("")
+                + "limits "
                 + limits
                 + (labels.equals(VolumeLabels.NONE)
                         ? ""

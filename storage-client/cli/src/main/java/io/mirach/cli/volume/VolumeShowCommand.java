@@ -148,7 +148,7 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                         });
         out.println("extent size       " + ByteSize.format(v.extentBytes()));
         out.println("created           " + Wording.moment(v.createdAtMs()));
-        OptionFlags.worded(v.options(), 18).forEach(out::println);
+        OptionFlags.worded(v.options(), 18).ifPresent(out::println);
         out.println("limits            " + Wording.of(v.limits()));
         out.println("snapshots         " + v.snapshots());
         v.parent()

@@ -12,25 +12,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code mirach volume set}. */
 class VolumeSetCommandTest extends CliOnFakeServer {
     @Test
-    void strictReadsAreTurnedOnByName() {
+    void stripesAreSetByName() {
         server.on("POST /v1/volumes/vm1/settings", free());
-        assertThat(run("volume", "set", "vm1", "--strict-reads=on"))
-                .isEqualTo(
-                        new CliRun(
-                                0, "settings of volume vm1: strict reads off, limits none\n", ""));
+        assertThat(run("volume", "set", "vm1", "--stripes=8"))
+                .isEqualTo(new CliRun(0, "settings of volume vm1: limits none\n", ""));
         assertThat(server.received().get(0).body().orElseThrow().toString())
-                .isEqualTo("{\"strictReads\":true,\"limits\":null,\"labels\":null}");
-    }
-
-    @Test
-    void strictReadsAreOnOrOffAndNothingElse() {
-        CliRun run = run("volume", "set", "vm1", "--strict-reads=yes");
-        assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err())
-                .isEqualTo(
-                        "error: INVALID_ARGUMENT: --strict-reads is on or off, not 'yes'\n"
-                                + "remedy: mirach volume set vm1 --strict-reads=on\n");
-        assertThat(server.received()).isEmpty();
+                .isEqualTo("{\"strictReads\":null,\"stripes\":8,\"limits\":null,\"labels\":null}");
     }
 
     @Test

@@ -1,19 +1,25 @@
 package io.mirach.client.routing;
 
+import io.mirach.client.routing.LeaderRouter.Target;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
+import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Stalls;
+import io.mirach.protocol.data.Permit;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
@@ -32,6 +38,7 @@ public final class ClusterRouting {
     private final DoubleSupplier jitter;
     private final LeaderRouter meta;
     private final StallWatch stalls;
+    private final NodeDistances distances;
     private final Map<PlacementGroupId, LeaderRouter> placementGroups = new ConcurrentHashMap<>();
 
     /**
@@ -56,6 +63,7 @@ public final class ClusterRouting {
         this.timer = timer;
         this.config = config;
         this.jitter = jitter;
+        this.distances = new NodeDistances(connections::request);
         this.stalls =
                 new StallWatch(
                         () ->
@@ -82,6 +90,30 @@ public final class ClusterRouting {
     public LeaderRouter placementGroup(PlacementGroupId id) {
         LeaderRouter known = placementGroups.get(id);
         return known != null ? known : placementGroups.computeIfAbsent(id, this::newRouter);
+    }
+
+    /** The member that is believed to lead a placement group, if any is. */
+    public Optional<Target> believedLeader(PlacementGroupId id) {
+        return placementGroup(id).believedLeader().flatMap(this::locate);
+    }
+
+    /** Of a permit's followers, one that is clearly nearer than its leader. */
+    public Optional<Target> nearFollower(Permit permit) {
+        List<Target> followers =
+                permit.followers().stream().flatMap(dir -> locate(dir).stream()).toList();
+        return locate(permit.leader()).flatMap(leader -> distances.nearerThan(leader, followers));
+    }
+
+    private Optional<Target> locate(UUID dataDir) {
+        return image.get()
+                .nodeOfDataDir(dataDir)
+                .map(node -> new Target(dataDir, node.nativeAddress()));
+    }
+
+    /** As {@link NodeConnections#request}. The outcome tells no router who leads. */
+    public CompletableFuture<ByteBuf> askOnce(
+            Target member, Opcode opcode, ByteBuf body, Duration timeout) {
+        return connections.request(member.address(), opcode, body, timeout);
     }
 
     /** Where a gateway's requests do not get on; to be asked every few seconds. */

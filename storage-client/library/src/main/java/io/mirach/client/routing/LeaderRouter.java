@@ -19,7 +19,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +49,10 @@ public final class LeaderRouter {
     private static final long PROBABLY_LEADS_NANOS = Duration.ofMillis(50).toNanos();
     private static final long WARN_AFTER_NANOS = Duration.ofSeconds(5).toNanos();
 
+    // After a crash, most elections end within a second. So long, the scout's pauses stay short.
+    private static final int EAGER_ROUNDS = 15;
+    private static final int EAGER_BACKOFF_ROUND = 4;
+
     private static final Set<Opcode> QUEUED = EnumSet.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO);
     private static final Set<Opcode> WATCHED =
             EnumSet.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO, Opcode.BLOCK_STATUS);
@@ -61,7 +64,7 @@ public final class LeaderRouter {
     public static final Duration FOREVER = Duration.ZERO;
 
     /** Where a member listens. */
-    record Target(UUID dataDir, String address) {}
+    public record Target(UUID dataDir, String address) {}
 
     /**
      * What the members are in a cluster map, and who is asked first.
@@ -84,7 +87,6 @@ public final class LeaderRouter {
     private final Consumer<String> doubted;
     // Of a placement group.
     private final Optional<AttemptWatch> watch;
-    private final ConfirmedLeader confirmed = new ConfirmedLeader();
 
     // A call that hangs is here, or on its way, or parked behind one that is.
     private final Set<RoutedCall> repeated = ConcurrentHashMap.newKeySet();
@@ -251,13 +253,9 @@ public final class LeaderRouter {
 
     private void send(RoutedCall call, Target target, boolean isScout) {
         RoutedRequest request = call.request;
-        ConfirmedLeader.Visit visit = confirmed.visit(target.dataDir());
-        OptionalLong alone = request.aloneSinceNanos();
-        long sentNanos = alone.isPresent() ? Scheduler.nanoTime() : 0;
-        boolean underLease = alone.isPresent() && visit.isTrusted(alone.getAsLong(), sentNanos);
         ByteBuf body;
         try {
-            body = underLease ? request.encodeUnderLease() : request.encode();
+            body = request.encode();
         } catch (RuntimeException e) {
             fail(call, e);
             return;
@@ -288,12 +286,6 @@ public final class LeaderRouter {
                 (reply, failure) -> {
                     if (onItsWay != null) {
                         watch.get().ended(onItsWay);
-                    }
-                    if (failure == null) {
-                        confirmed.visit(target.dataDir());
-                        if (alone.isPresent() && !underLease) {
-                            visit.confirm(sentNanos);
-                        }
                     }
                     answered(call, target, reply, failure);
                 });
@@ -349,7 +341,7 @@ public final class LeaderRouter {
             case BACK_PRESSURED, VOLUME_NOT_READY -> {
                 found(call, target);
                 call.leaveWindow();
-                pause(call);
+                pause(call, call.rounds);
             }
             default -> {
                 found(call, target);
@@ -385,14 +377,19 @@ public final class LeaderRouter {
             call.quickTries++;
             route(call);
         } else {
-            pause(call);
+            pause(
+                    call,
+                    call.rounds < EAGER_ROUNDS
+                            ? Math.min(call.rounds, EAGER_BACKOFF_ROUND)
+                            : call.rounds);
         }
     }
 
-    private void pause(RoutedCall call) {
+    private void pause(RoutedCall call, int backoffRound) {
         repeats(call);
         call.quickTries = 0;
-        long nanos = config.backoffNanos(call.rounds++, jitter.getAsDouble());
+        call.rounds++;
+        long nanos = config.backoffNanos(backoffRound, jitter.getAsDouble());
         after(Math.min(nanos, Math.max(0, call.leftNanos())), () -> route(call));
     }
 

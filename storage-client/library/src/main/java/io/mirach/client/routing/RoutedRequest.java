@@ -5,7 +5,6 @@ import io.mirach.protocol.Opcode;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** A request to the leader of a group, whoever that is. Called on any thread. */
 public interface RoutedRequest {
@@ -16,19 +15,6 @@ public interface RoutedRequest {
      * identity, so that attempts of which several arrive take effect once.
      */
     ByteBuf encode();
-
-    /**
-     * For a strict read that may rely on a {@link ConfirmedLeader} instead: since when nobody else
-     * can have written to its volume, by {@code Scheduler.nanoTime}.
-     */
-    default OptionalLong aloneSinceNanos() {
-        return OptionalLong.empty();
-    }
-
-    /** As {@link #encode}, for a leader that may answer under its lease. */
-    default ByteBuf encodeUnderLease() {
-        return encode();
-    }
 
     /** An attempt has ended, and whether it took effect, or may yet, is not known. */
     default void leftUnsettled() {}

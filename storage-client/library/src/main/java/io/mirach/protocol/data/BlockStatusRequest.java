@@ -26,6 +26,5 @@ public record BlockStatusRequest(
         LayerId layer,
         BlockRange range,
         int maxRuns,
-        boolean strict,
         Optional<LayerId> base,
         OptionalLong slotBits) {}

@@ -22,7 +22,7 @@ import java.util.OptionalLong;
  * u64 volume, u64 epoch (0 for a snapshot), u64 layer
  * u64 first block, u64 block count (at least 1)
  * u32 most runs in the answer, 1 to {@link BlockStatusReply#MAX_RUNS}
- * u8  flags: bit 0: strict, bit 1: compared with a snapshot, bit 2: names slots
+ * u8  flags: bit 0: always set, as in a read, bit 1: compared with a snapshot, bit 2: names slots
  * u64 with bit 1: the snapshot
  * u64 with bit 2: the slots
  * </pre>
@@ -38,7 +38,7 @@ public final class BlockStatusRequestCodec {
 
     public static ByteBuf encode(BlockStatusRequest request, ByteBufAllocator allocator) {
         int flags =
-                (request.strict() ? FLAG_STRICT : 0)
+                FLAG_STRICT
                         | (request.base().isPresent() ? FLAG_BASE : 0)
                         | (request.slotBits().isPresent() ? FLAG_SLOTS : 0);
         ByteBuf out =
@@ -110,7 +110,6 @@ public final class BlockStatusRequestCodec {
                 layer,
                 range,
                 maxRuns,
-                (flags & FLAG_STRICT) != 0,
                 base,
                 hasSlots ? OptionalLong.of(in.readLong()) : OptionalLong.empty());
     }

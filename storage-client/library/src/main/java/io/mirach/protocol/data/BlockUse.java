@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param base the snapshot that a block status compares with; 0 for none
  */
 public record BlockUse(long volume, long epoch, long base) {
-    // All four begin with format, placement group, volume and epoch.
+    // All of them begin with format, placement group, volume and epoch.
     private static final int VOLUME_AT = 1 + Integer.BYTES;
     private static final int EPOCH_AT = VOLUME_AT + Long.BYTES;
 
@@ -19,7 +19,9 @@ public record BlockUse(long volume, long epoch, long base) {
         return opcode == Opcode.WRITE
                 || opcode == Opcode.ZERO
                 || opcode == Opcode.READ
-                || opcode == Opcode.BLOCK_STATUS;
+                || opcode == Opcode.BLOCK_STATUS
+                || opcode == Opcode.GET_PERMIT
+                || opcode == Opcode.RETURN_PERMIT;
     }
 
     /** The placement group of a request that {@link #of} accepts. Borrows the body likewise. */

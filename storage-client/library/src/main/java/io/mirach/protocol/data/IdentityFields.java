@@ -7,6 +7,7 @@ import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.netty.buffer.ByteBuf;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * The fields that several data messages share, as bytes. A write's identity is: u64 volume, u64
@@ -44,6 +45,14 @@ final class IdentityFields {
     static Optional<Epoch> readEpoch(ByteBuf in) {
         long number = in.readLong();
         return number == 0 ? Optional.empty() : Optional.of(new Epoch(number));
+    }
+
+    static void write(ByteBuf out, UUID id) {
+        out.writeLong(id.getMostSignificantBits()).writeLong(id.getLeastSignificantBits());
+    }
+
+    static UUID readUuid(ByteBuf in) {
+        return new UUID(in.readLong(), in.readLong());
     }
 
     static PlacementGroupId readPlacementGroup(ByteBuf in) {

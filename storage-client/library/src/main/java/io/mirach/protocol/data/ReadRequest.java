@@ -11,7 +11,7 @@ import java.util.Optional;
  *
  * @param epoch the attachment under which the head is read; empty for a snapshot, which needs none
  * @param layer the head or a snapshot's layer; never a chain
- * @param strict trust no clock
+ * @param position empty for a strict read, for which the leader asks a quorum
  */
 public record ReadRequest(
         PlacementGroupId placementGroup,
@@ -20,18 +20,24 @@ public record ReadRequest(
         LayerId layer,
         long firstBlock,
         int blockCount,
-        boolean strict) {
+        Optional<ReadPosition> position) {
     public static final int MAX_BLOCKS = 256;
 
-    /** Of the head, under an attachment. */
+    /** A strict read of the head, under an attachment. */
     public ReadRequest(
             PlacementGroupId placementGroup,
             VolumeId volume,
             Epoch epoch,
             LayerId layer,
             long firstBlock,
-            int blockCount,
-            boolean strict) {
-        this(placementGroup, volume, Optional.of(epoch), layer, firstBlock, blockCount, strict);
+            int blockCount) {
+        this(
+                placementGroup,
+                volume,
+                Optional.of(epoch),
+                layer,
+                firstBlock,
+                blockCount,
+                Optional.empty());
     }
 }

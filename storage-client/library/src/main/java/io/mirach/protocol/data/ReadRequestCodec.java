@@ -21,9 +21,11 @@ import java.util.Optional;
  * u64 volume, u64 epoch (0 for a snapshot), u64 layer
  * u64 first block
  * u32 block count, 1 to 256
- * u8  flags: bit 0: strict, bit 1: of a snapshot, by a sender that follows moving slots,
- *      bit 2: a tag follows
+ * u8  flags: bit 0: always set, or release 0.6.0 would rely on its read lease,
+ *      bit 1: of a snapshot, by a sender that follows moving slots,
+ *      bit 2: a tag follows, bit 3: a position follows, bit 4: it is that of a follower
  * u64 the tag of the data key, for a snapshot of an encrypted volume; see {@link VolumeKey#tag}
+ * uuid Raft group, uuid data dir, u64 index: the {@link ReadPosition}
  * </pre>
  */
 public final class ReadRequestCodec {
@@ -31,7 +33,10 @@ public final class ReadRequestCodec {
     private static final int FLAG_STRICT = 1;
     private static final int FLAG_FOLLOWS = 2;
     private static final int FLAG_KEYED = 4;
+    private static final int FLAG_POSITION = 8;
+    private static final int FLAG_OF_FOLLOWER = 16;
     private static final int BYTES = 1 + 4 + 24 + 8 + 4 + 1;
+    private static final int POSITION_BYTES = 16 + 16 + 8;
 
     private ReadRequestCodec() {}
 
@@ -41,9 +46,10 @@ public final class ReadRequestCodec {
 
     public static ByteBuf encode(ReadRequest request, long keyTag, ByteBufAllocator allocator) {
         boolean keyed = keyTag != VolumeKey.NO_TAG;
+        ReadPosition position = request.position().orElse(null);
         ByteBuf body =
                 allocator
-                        .directBuffer(BYTES + Long.BYTES)
+                        .directBuffer(BYTES + Long.BYTES + POSITION_BYTES)
                         .writeByte(FORMAT)
                         .writeInt(request.placementGroup().value())
                         .writeLong(request.volume().value())
@@ -52,15 +58,28 @@ public final class ReadRequestCodec {
                         .writeLong(request.firstBlock())
                         .writeInt(request.blockCount())
                         .writeByte(
-                                (request.strict() ? FLAG_STRICT : 0)
+                                FLAG_STRICT
                                         | (request.epoch().isEmpty() ? FLAG_FOLLOWS : 0)
-                                        | (keyed ? FLAG_KEYED : 0));
-        return keyed ? body.writeLong(keyTag) : body;
+                                        | (keyed ? FLAG_KEYED : 0)
+                                        | (position != null ? FLAG_POSITION : 0)
+                                        | (position != null && position.ofFollower()
+                                                ? FLAG_OF_FOLLOWER
+                                                : 0));
+        if (keyed) {
+            body.writeLong(keyTag);
+        }
+        if (position != null) {
+            IdentityFields.write(body, position.raftGroup());
+            IdentityFields.write(body, position.dataDir());
+            body.writeLong(position.index());
+        }
+        return body;
     }
 
     /** The tag that this body carries, if any. Moves no index. */
     public static long keyTag(ByteBuf body) {
-        return body.readableBytes() == BYTES + Long.BYTES
+        return body.isReadable(BYTES + Long.BYTES)
+                        && (body.getByte(body.readerIndex() + BYTES - 1) & FLAG_KEYED) != 0
                 ? body.getLong(body.readerIndex() + BYTES)
                 : VolumeKey.NO_TAG;
     }
@@ -75,7 +94,7 @@ public final class ReadRequestCodec {
      * for them before it reads. Moves no index; 0 for a body that is not a read.
      */
     public static int replyBytesAtMost(ByteBuf body) {
-        if (body.readableBytes() != BYTES && body.readableBytes() != BYTES + Long.BYTES) {
+        if (!body.isReadable(BYTES)) {
             return 0;
         }
         int blockCount = body.getInt(body.readerIndex() + BYTES - 1 - Integer.BYTES);
@@ -94,10 +113,6 @@ public final class ReadRequestCodec {
     }
 
     private static ReadRequest read(ByteBuf in) {
-        boolean keyed =
-                in.readableBytes() > BYTES - 1
-                        && (in.getByte(in.readerIndex() + BYTES - 2) & FLAG_KEYED) != 0;
-        Body.requireLeft(in, BYTES - 1 + (keyed ? Long.BYTES : 0));
         PlacementGroupId group = IdentityFields.readPlacementGroup(in);
         VolumeId volume = new VolumeId(in.readLong());
         Optional<Epoch> epoch = IdentityFields.readEpoch(in);
@@ -105,11 +120,24 @@ public final class ReadRequestCodec {
         long firstBlock = in.readLong();
         int blockCount = in.readInt();
         int flags = in.readUnsignedByte();
-        in.skipBytes(in.readableBytes());
-        Body.require(
-                (flags & ~(FLAG_STRICT | FLAG_FOLLOWS | (keyed ? FLAG_KEYED : 0))) == 0,
-                "read with flags %s",
-                flags);
+        boolean keyed = (flags & FLAG_KEYED) != 0;
+        boolean placed = (flags & FLAG_POSITION) != 0;
+        int known =
+                FLAG_STRICT
+                        | FLAG_FOLLOWS
+                        | FLAG_KEYED
+                        | (placed ? FLAG_POSITION | FLAG_OF_FOLLOWER : 0);
+        Body.require((flags & ~known) == 0, "read with flags %s", flags);
+        in.skipBytes(keyed ? Long.BYTES : 0);
+        Optional<ReadPosition> position =
+                placed
+                        ? Optional.of(
+                                new ReadPosition(
+                                        IdentityFields.readUuid(in),
+                                        IdentityFields.readUuid(in),
+                                        in.readLong(),
+                                        (flags & FLAG_OF_FOLLOWER) != 0))
+                        : Optional.empty();
         Body.require(
                 blockCount > 0 && blockCount <= ReadRequest.MAX_BLOCKS,
                 "read of %s blocks",
@@ -118,7 +146,6 @@ public final class ReadRequestCodec {
                 firstBlock >= 0 && firstBlock <= Volume.MAX_SIZE_BYTES / Block.BYTES - blockCount,
                 "read at block %s",
                 firstBlock);
-        return new ReadRequest(
-                group, volume, epoch, layer, firstBlock, blockCount, (flags & FLAG_STRICT) != 0);
+        return new ReadRequest(group, volume, epoch, layer, firstBlock, blockCount, position);
     }
 }

@@ -9,8 +9,10 @@ import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
 import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.UUID;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -128,7 +131,8 @@ class DataCodecTest {
 
     @Test
     void readRequestLayoutIsPinned() {
-        ReadRequest request = new ReadRequest(PG, VOLUME, Optional.of(EPOCH), HEAD, 5, 256, true);
+        ReadRequest request =
+                new ReadRequest(PG, VOLUME, Optional.of(EPOCH), HEAD, 5, 256, Optional.empty());
         ByteBuf body = ReadRequestCodec.encode(request, allocator);
         assertThat(ByteBufUtil.hexDump(body))
                 .isEqualTo(
@@ -136,6 +140,55 @@ class DataCodecTest {
                                 "01 00000003 0000000000000011 0000000000000022",
                                 "0000000000000033 0000000000000005 00000100 01"));
         assertThat(ReadRequestCodec.decode(body)).isEqualTo(request);
+    }
+
+    @Test
+    void aPositionFollowsTheKeyTag() {
+        ReadPosition position = new ReadPosition(new UUID(1, 2), new UUID(3, 4), 9, true);
+        ReadRequest request =
+                new ReadRequest(PG, VOLUME, Optional.empty(), HEAD, 5, 2, Optional.of(position));
+        ByteBuf body = ReadRequestCodec.encode(request, 0x77, allocator);
+        assertThat(ByteBufUtil.hexDump(body))
+                .endsWith(
+                        hex(
+                                "00000002 1f 0000000000000077",
+                                "0000000000000001 0000000000000002",
+                                "0000000000000003 0000000000000004 0000000000000009"));
+        assertThat(ReadRequestCodec.keyTag(body)).isEqualTo(0x77);
+        assertThat(ReadRequestCodec.replyBytesAtMost(body)).isEqualTo(2 * 4096);
+        assertThat(ReadRequestCodec.decode(body)).isEqualTo(request);
+
+        body = ReadRequestCodec.encode(request, allocator);
+        assertThat(ReadRequestCodec.keyTag(body)).isEqualTo(VolumeKey.NO_TAG);
+        assertThat(ReadRequestCodec.ignoresMoves(body)).isFalse();
+        assertThat(ReadRequestCodec.decode(body)).isEqualTo(request);
+    }
+
+    @Test
+    void permitLayoutsArePinned() {
+        Permit.Reader reader = new Permit.Reader(PG, VOLUME, Optional.of(EPOCH));
+        ByteBuf body = PermitCodec.encode(reader);
+        assertThat(ByteBufUtil.hexDump(body))
+                .isEqualTo(hex("01 00000003 0000000000000011 0000000000000022"));
+        assertThat(BlockUse.of(Opcode.GET_PERMIT, body)).contains(new BlockUse(0x11, 0x22, 0));
+        assertThat(PermitCodec.decodeReader(body)).isEqualTo(reader);
+
+        Permit permit = new Permit(new UUID(0, 1), 7, new UUID(0, 2), List.of(new UUID(0, 3)));
+        body = PermitCodec.encode(permit);
+        assertThat(ByteBufUtil.hexDump(body))
+                .isEqualTo(
+                        hex(
+                                "01 0000000000000000 0000000000000001 0000000000000007",
+                                "0000000000000000 0000000000000002",
+                                "0000000000000000 0000000000000003"));
+        assertThat(PermitCodec.decodePermit(body)).contains(permit);
+        assertThat(PermitCodec.decodePermit(Unpooled.buffer())).isEmpty();
+    }
+
+    @Test
+    void aWriteIsAnsweredWithAnIndexOrByTheLastReleaseWithNothing() {
+        assertThat(WriteReplyCodec.decode(WriteReplyCodec.encode(41, allocator))).isEqualTo(41);
+        assertThat(WriteReplyCodec.decode(Unpooled.buffer())).isZero();
     }
 
     @Test
@@ -171,7 +224,8 @@ class DataCodecTest {
 
     @Test
     void aReadOfASnapshotNamesNoEpoch() {
-        ReadRequest read = new ReadRequest(PG, VOLUME, Optional.empty(), HEAD, 5, 2, false);
+        ReadRequest read =
+                new ReadRequest(PG, VOLUME, Optional.empty(), HEAD, 5, 2, Optional.empty());
         assertThat(ReadRequestCodec.decode(ReadRequestCodec.encode(read, allocator)))
                 .isEqualTo(read);
         BlockStatusRequest status =
@@ -182,7 +236,6 @@ class DataCodecTest {
                         HEAD,
                         new BlockRange(1, 9),
                         2,
-                        false,
                         Optional.empty(),
                         OptionalLong.empty());
         assertThat(
@@ -201,7 +254,6 @@ class DataCodecTest {
                         HEAD,
                         new BlockRange(1, 9),
                         2,
-                        false,
                         Optional.empty(),
                         OptionalLong.empty());
         ByteBuf body = BlockStatusRequestCodec.encode(request, allocator);
@@ -209,7 +261,7 @@ class DataCodecTest {
                 .isEqualTo(
                         hex(
                                 "01 00000003 0000000000000011 0000000000000022 0000000000000033",
-                                "0000000000000001 0000000000000009 00000002 00"));
+                                "0000000000000001 0000000000000009 00000002 01"));
         assertThat(BlockStatusRequestCodec.decode(body)).isEqualTo(request);
 
         BlockStatusRequest changes =
@@ -220,7 +272,6 @@ class DataCodecTest {
                         HEAD,
                         new BlockRange(1, 9),
                         2,
-                        true,
                         Optional.of(new LayerId(0x44)),
                         OptionalLong.empty());
         body = BlockStatusRequestCodec.encode(changes, allocator);
@@ -344,7 +395,14 @@ class DataCodecTest {
                 "read",
                 drained(
                         ReadRequestCodec.encode(
-                                new ReadRequest(PG, VOLUME, Optional.of(EPOCH), HEAD, 5, 2, true),
+                                new ReadRequest(
+                                        PG,
+                                        VOLUME,
+                                        Optional.of(EPOCH),
+                                        HEAD,
+                                        5,
+                                        2,
+                                        Optional.empty()),
                                 heap)),
                 "readReply",
                 drained(
@@ -365,7 +423,6 @@ class DataCodecTest {
                                         HEAD,
                                         range,
                                         2,
-                                        false,
                                         Optional.empty(),
                                         OptionalLong.empty()),
                                 heap)),

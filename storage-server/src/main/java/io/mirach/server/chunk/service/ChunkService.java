@@ -5,7 +5,6 @@ import static io.mirach.server.chunk.service.Answers.failed;
 import static io.mirach.server.chunk.service.Answers.noSuchGroup;
 
 import io.mirach.model.Block;
-import io.mirach.model.BlockRange;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -21,11 +20,13 @@ import io.mirach.protocol.data.BlockStatusReplyCodec;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.BlockStatusRequestCodec;
 import io.mirach.protocol.data.LeadsCodec;
+import io.mirach.protocol.data.PermitCodec;
 import io.mirach.protocol.data.ReadReply;
 import io.mirach.protocol.data.ReadReplyCodec;
 import io.mirach.protocol.data.ReadRequest;
 import io.mirach.protocol.data.ReadRequestCodec;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.protocol.data.WriteReplyCodec;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.WriteRequestCodec;
 import io.mirach.protocol.data.ZeroRequest;
@@ -36,11 +37,8 @@ import io.mirach.server.chunk.AddressedOrder;
 import io.mirach.server.chunk.ChunkCommandCodec;
 import io.mirach.server.chunk.ChunkReply;
 import io.mirach.server.chunk.ChunkStateMachine;
-import io.mirach.server.chunk.DataRead;
 import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.chunk.ReadTarget;
-import io.mirach.server.chunk.StatusRead;
-import io.mirach.server.chunk.TargetRead;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -49,6 +47,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -66,9 +65,6 @@ import org.jspecify.annotations.Nullable;
  * {@link MirachException}, by itself or as the cause of a CompletionException.
  */
 public final class ChunkService implements AutoCloseable {
-    // To copy and verify more would hold up the other requests of an event loop.
-    private static final int LOOP_READ_BLOCKS = 32;
-
     private final ChunkServiceConfig config;
     private final PeerRoom peerRoom;
     private final HeadSeals seals;
@@ -76,6 +72,8 @@ public final class ChunkService implements AutoCloseable {
     // Those of a dir that has gone stay, empty and without threads.
     private final Map<UUID, ServedDir> dirs = new ConcurrentHashMap<>();
     private final ServedGroups groups = new ServedGroups();
+    private final PermitDesk permits = new PermitDesk(groups);
+    private final BlockReads reads;
 
     /**
      * @param peerRoom what the other replicas say of their disks
@@ -90,6 +88,13 @@ public final class ChunkService implements AutoCloseable {
         this.peerRoom = peerRoom;
         this.seals = new HeadSeals(newHeads, allocator);
         this.allocator = allocator;
+        // A second dir may be added after the start.
+        this.reads =
+                new BlockReads(
+                        groups,
+                        seals,
+                        blocks -> blocks <= config.smallReadBlocks() && dirs.size() == 1,
+                        allocator);
     }
 
     /** Serves a data dir's replica, in place of the one before. Returns whether that is new. */
@@ -101,6 +106,17 @@ public final class ChunkService implements AutoCloseable {
         ServedDir dir = dirs.computeIfAbsent(dataDir, first -> ServedDir.of(dataDir, config));
         machine.prefetchOn(dir.readers()::offer);
         return groups.add(new ServedGroup(dir, id, log, machine, config.maxWriteBytesInFlight()));
+    }
+
+    /** Whether a replica that is served may answer reads while it follows. At first it may not. */
+    public void answerAsFollower(UUID dataDir, PlacementGroupId id, boolean allowed) {
+        Optional.ofNullable(groups.get(id, dataDir))
+                .ifPresent(group -> group.setFitAsFollower(allowed));
+    }
+
+    /** The cluster is at a level whose nodes all honour permits. */
+    public void givePermits() {
+        permits.open();
     }
 
     /** Picks replicas. */
@@ -191,10 +207,16 @@ public final class ChunkService implements AutoCloseable {
                         answer(
                                         body,
                                         ReadRequestCodec::decode,
-                                        request -> read(request, true, VolumeKey.NO_TAG))
+                                        request -> reads.read(request, true, VolumeKey.NO_TAG))
                                 .thenApply(blocks -> ReadReplyCodec.encode(blocks, allocator)));
         handlers.put(
                 Opcode.LEADS, (caller, body) -> answer(body, LeadsCodec::decodeGroup, this::leads));
+        handlers.put(
+                Opcode.GET_PERMIT,
+                (caller, body) -> answer(body, PermitCodec::decodeReader, permits::give));
+        handlers.put(
+                Opcode.RETURN_PERMIT,
+                (caller, body) -> answer(body, PermitCodec::decodeReader, permits::takeBack));
         handlers.put(
                 Opcode.LIST_VOLUMES,
                 (caller, body) ->
@@ -217,18 +239,20 @@ public final class ChunkService implements AutoCloseable {
         VolumeId volume = request.identity().volume();
         int bytes = request.data().readableBytes();
         PlacementGroupId id = request.placementGroup();
-        return write(request)
+        ServedGroup group = groups.get(id);
+        return write(group, request)
                 .thenApply(
                         done -> {
                             groups.wrote(id, Scheduler.nanoTime() - begunNanos);
                             times.answered(volume, VolumeTimes.Kind.WRITE, bytes, begunNanos);
-                            return Unpooled.EMPTY_BUFFER;
+                            return acknowledgement(group);
                         });
     }
 
     private CompletableFuture<ByteBuf> zero(ZeroRequest request, VolumeTimes times) {
         long begunNanos = Scheduler.nanoTime();
-        return zero(request)
+        ServedGroup group = groups.get(request.placementGroup());
+        return zero(group, request)
                 .thenApply(
                         done -> {
                             groups.wrote(
@@ -238,13 +262,19 @@ public final class ChunkService implements AutoCloseable {
                                     VolumeTimes.Kind.ZERO,
                                     request.lengthBytes(),
                                     begunNanos);
-                            return Unpooled.EMPTY_BUFFER;
+                            return acknowledgement(group);
                         });
+    }
+
+    /** Without a group, the write has failed. */
+    private ByteBuf acknowledgement(@Nullable ServedGroup group) {
+        return WriteReplyCodec.encode(
+                Objects.requireNonNull(group).machine().committedIndex(), allocator);
     }
 
     private CompletableFuture<ByteBuf> read(ReadRequest request, long keyTag, VolumeTimes times) {
         long begunNanos = Scheduler.nanoTime();
-        return read(request, false, keyTag)
+        return reads.read(request, false, keyTag)
                 .thenApply(
                         reply -> {
                             ByteBuf answer = ReadReplyCodec.encode(reply, allocator);
@@ -279,8 +309,11 @@ public final class ChunkService implements AutoCloseable {
 
     /** Writes; takes ownership of the request's data. Completes once durable on a majority. */
     public CompletableFuture<Void> write(WriteRequest request) {
+        return write(groups.get(request.placementGroup()), request);
+    }
+
+    private CompletableFuture<Void> write(@Nullable ServedGroup group, WriteRequest request) {
         ByteBuf data = request.data();
-        ServedGroup group = groups.get(request.placementGroup());
         if (group == null) {
             data.release();
             return noSuchGroup(request.placementGroup());
@@ -341,12 +374,15 @@ public final class ChunkService implements AutoCloseable {
      * majority.
      */
     public CompletableFuture<Void> zero(ZeroRequest request) {
+        return zero(groups.get(request.placementGroup()), request);
+    }
+
+    private CompletableFuture<Void> zero(@Nullable ServedGroup group, ZeroRequest request) {
         if (request.lengthBytes() <= 0 || request.offsetBytes() < 0) {
             return failed(
                     ErrorCode.INVALID_ARGUMENT,
                     "zero of " + request.lengthBytes() + " bytes at " + request.offsetBytes());
         }
-        ServedGroup group = groups.get(request.placementGroup());
         if (group == null) {
             return noSuchGroup(request.placementGroup());
         }
@@ -385,7 +421,7 @@ public final class ChunkService implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             return failed(ErrorCode.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
         }
-        CompletableFuture<Void> logged = group.propose(command);
+        CompletableFuture<Void> logged = PermitDesk.propose(group, order, command);
         if (order instanceof GroupOrder.SealLayer seal) {
             logged.thenRun(() -> group.sealed(seal.newHead()));
         }
@@ -396,7 +432,7 @@ public final class ChunkService implements AutoCloseable {
         ServedGroup group = groups.get(query.group());
         return group == null
                 ? noSuchGroup(query.group())
-                : group.readable(true, 0, 0)
+                : group.readable(0, 0)
                         .thenApplyAsync(
                                 leads -> HeldVolumes.of(group.machine().tables(), query.after()),
                                 ChunkService::listAside);
@@ -409,86 +445,17 @@ public final class ChunkService implements AutoCloseable {
 
     /** Reads blocks; the caller owns the reply's data. */
     public CompletableFuture<ReadReply> read(ReadRequest request) {
-        return read(request, false, VolumeKey.NO_TAG);
-    }
-
-    private CompletableFuture<ReadReply> read(
-            ReadRequest request, boolean contentStays, long keyTag) {
-        ReadTarget target =
-                new ReadTarget(
-                        request.volume(), request.epoch(), request.layer(), contentStays, keyTag);
-        ServedGroup group = groups.get(request.placementGroup());
-        if (group == null) {
-            return noSuchGroup(request.placementGroup());
-        }
-        DataRead work = new DataRead(target, request.firstBlock(), request.blockCount(), allocator);
-        ServedRead read = new ServedRead(groups, group, work);
-        LoopReads loop = LoopReads.current();
-        CompletableFuture<Void> allowed =
-                forHead(
-                        group,
-                        target,
-                        group.readable(
-                                request.strict(), request.firstBlock(), request.blockCount()));
-        if (allowed.isDone() && !allowed.isCompletedExceptionally()) {
-            return start(read, loop);
-        }
-        // The log's thread does no work for a read.
-        return loop == null
-                ? allowed.thenCompose(nothing -> onThread(group, work))
-                : allowed.thenComposeAsync(nothing -> start(read, loop), loop.loop);
-    }
-
-    private CompletableFuture<ReadReply> start(ServedRead read, @Nullable LoopReads loop) {
-        if (read.blockCount() > LOOP_READ_BLOCKS) {
-            read.finishOnThread();
-        } else if (read.begin()) {
-            if (loop == null) {
-                read.finishOnThread();
-            } else {
-                // A second dir may have been added since the start.
-                loop.add(read, read.blockCount() <= config.smallReadBlocks() && dirs.size() == 1);
-            }
-        }
-        read.count();
-        return read.answer;
+        return reads.read(request, false, VolumeKey.NO_TAG);
     }
 
     /** Finds what is allocated of a range in this group, or what differs from a snapshot there. */
     public CompletableFuture<BlockStatusReply> blockStatus(BlockStatusRequest request) {
-        ReadTarget target =
-                new ReadTarget(
-                        request.volume(), request.epoch(), request.layer(), true, VolumeKey.NO_TAG);
-        ServedGroup group = groups.get(request.placementGroup());
-        if (group == null) {
-            return noSuchGroup(request.placementGroup());
-        }
-        BlockRange range = request.range();
-        return forHead(
-                        group,
-                        target,
-                        group.readable(request.strict(), range.firstBlock(), range.blockCount()))
-                .thenCompose(nothing -> onThread(group, new StatusRead(target, request)));
-    }
-
-    private CompletableFuture<Void> forHead(
-            ServedGroup group, ReadTarget target, CompletableFuture<Void> leads) {
-        // The state is looked at after the log's word: what was acknowledged before the read came
-        // is in it. That the lease may end meanwhile does no harm, later state is as good.
-        return target.mayBeHead()
-                ? leads.thenCompose(
-                        nothing ->
-                                seals.first(group, target.volume(), target.layer()).orElse(leads))
-                : leads;
-    }
-
-    private <R> CompletableFuture<R> onThread(ServedGroup group, TargetRead<R> work) {
-        return read(group, () -> work.untilSteady(group.machine()));
+        return reads.blockStatus(request);
     }
 
     /** Reads on a reader thread of the group's data dir, and reports the damage that it meets. */
     public <R> CompletableFuture<R> read(ServedGroup group, Supplier<R> work) {
-        return group.dir().readers().submit(() -> groups.read(group, work));
+        return groups.readOnThread(group, work);
     }
 
     /** Answers no further reads; those that wait fail with SHUTTING_DOWN. */

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Which voters of the groups led here are short of room on their disks, as they say when they
- * confirm leases. A leader that did not ask would go on writing until a follower's log has no room
+ * confirm them. A leader that did not ask would go on writing until a follower's log has no room
  * and its process ends. Thread-safe; never blocks.
  */
 public final class PeerRoom implements LeaseChannel.RoomListener {

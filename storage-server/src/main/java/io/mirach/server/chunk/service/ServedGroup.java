@@ -7,6 +7,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.WriteGate;
+import io.mirach.protocol.data.ReadPosition;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.OutcomeUnknownException;
@@ -18,6 +19,7 @@ import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.store.space.Claim;
 import io.mirach.server.store.space.FreeSpace;
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -56,6 +58,7 @@ public final class ServedGroup {
     private long largeNanos = Scheduler.nanoTime();
     private int largeBytes;
     private volatile boolean throttled;
+    private volatile boolean fitAsFollower;
     private volatile WriteGate brake = WriteGate.OPEN;
     private volatile long brakedNanos;
     // The first and the last of a series of refusals. A race only shifts its start.
@@ -289,23 +292,50 @@ public final class ServedGroup {
 
     /**
      * Completes when the store has all acknowledged writes to some blocks; see {@link
-     * ReplicatedLog#whenApplied}.
+     * ReplicatedLog#whenApplied}. Fails with MirachException.
      */
     CompletableFuture<Void> applied(long firstBlock, long blockCount) {
         long index = machine.awaitedBy(firstBlock, blockCount);
-        return index < 0 ? APPLIED : log.whenApplied(index);
+        return index < 0 ? APPLIED : named(log.whenApplied(index));
     }
 
-    /** Completes when this replica may answer a read of some blocks; fails with MirachException. */
-    public CompletableFuture<Void> readable(boolean strict, long firstBlock, long blockCount) {
-        CompletableFuture<Void> applied = applied(firstBlock, blockCount);
-        return (applied == APPLIED
-                        ? log.readable(strict)
-                        : applied.thenCompose(done -> log.readable(strict)))
-                .exceptionally(
-                        failure -> {
-                            throw refusal(failure, false);
-                        });
+    /**
+     * Completes when this replica may answer a strict read of some blocks; fails with
+     * MirachException.
+     */
+    public CompletableFuture<Void> readable(long firstBlock, long blockCount) {
+        return applied(firstBlock, blockCount).thenCompose(done -> named(log.readable()));
+    }
+
+    private CompletableFuture<Void> named(CompletableFuture<Void> ofLog) {
+        return ofLog.exceptionally(
+                failure -> {
+                    throw refusal(failure, false);
+                });
+    }
+
+    /** Whether it has a position's entry, or has {@link #applied} only to wait for. */
+    boolean hasReached(ReadPosition position) {
+        return position.dataDir().equals(dataDir())
+                && position.raftGroup().equals(machine.groupId())
+                && machine.committedIndex() >= position.index();
+    }
+
+    /** Whether its blocks and its disk are good enough to answer reads without leading. */
+    boolean isFitAsFollower() {
+        return fitAsFollower && !machine.damageListener().isBeyondRepair(machine.groupId());
+    }
+
+    void setFitAsFollower(boolean fit) {
+        fitAsFollower = fit;
+    }
+
+    long term() {
+        return log.currentTerm();
+    }
+
+    List<UUID> soundFollowers() {
+        return log.soundFollowers();
     }
 
     /** Lets the replica that is furthest lead instead: it may have what is damaged here. */

@@ -9,6 +9,8 @@ import io.mirach.server.store.failure.StoreException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The replicas that this node serves. While one moves between its data dirs, a group has two here.
- * Requests name only the group, and go to the one that leads. Thread-safe.
+ * Most requests name only the group, and go to the one that leads. Thread-safe.
  */
 final class ServedGroups {
     private static final Logger LOG = LoggerFactory.getLogger(ServedGroups.class);
@@ -55,7 +57,17 @@ final class ServedGroups {
         return replicas == null ? null : answering(replicas);
     }
 
-    /** The same of every group. */
+    /** Null unless that data dir serves the group. */
+    @Nullable ServedGroup get(PlacementGroupId id, UUID dataDir) {
+        for (ServedGroup replica : groups.getOrDefault(id, List.of())) {
+            if (replica.dataDir().equals(dataDir)) {
+                return replica;
+            }
+        }
+        return null;
+    }
+
+    /** The replica that answers for each group. */
     List<ServedGroup> all() {
         return groups.values().stream().map(ServedGroups::answering).toList();
     }
@@ -78,6 +90,11 @@ final class ServedGroups {
             }
         }
         return replicas.get(0);
+    }
+
+    /** As {@link #read}, on a reader thread of the group's data dir. */
+    <R> CompletableFuture<R> readOnThread(ServedGroup group, Supplier<R> work) {
+        return group.dir().readers().submit(() -> read(group, work));
     }
 
     /** Runs a read of a group's store, reports damage, and fails with what the client is told. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * The meta leader's answer to a heartbeat.
@@ -16,6 +17,7 @@ import java.util.Optional;
  * @param lastSeenMs by node name: milliseconds since its last heartbeat; empty if it is not told
  *     this time
  * @param requiredLevel what nodes must note in their data dirs
+ * @param levelInForce empty from a leader of release 0.6.0
  * @param stamp of the reports that the leader has, and that the next heartbeat may leave out
  * @param findings what the leader holds against the node's data dirs
  */
@@ -25,6 +27,7 @@ public record HeartbeatReply(
         long mapVersion,
         Map<String, Long> lastSeenMs,
         int requiredLevel,
+        OptionalInt levelInForce,
         Optional<Long> stamp,
         List<Finding> findings) {
     /** Release 0.6.0 also takes it for no confirmation. */
@@ -54,6 +57,7 @@ public record HeartbeatReply(
                         mapVersion,
                         earlier.lastSeenMs,
                         requiredLevel,
+                        levelInForce,
                         stamp,
                         findings)
                 : this;

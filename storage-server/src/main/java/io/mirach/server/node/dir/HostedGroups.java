@@ -1,6 +1,7 @@
 package io.mirach.server.node.dir;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -319,6 +320,14 @@ public final class HostedGroups {
         }
     }
 
+    /** The meta leader says which level is in force. */
+    public void atLevel(int level) {
+        if (level >= ClusterLevel.PERMITS) {
+            dirs.values().forEach(dir -> dir.host().readLease().noLeasesHold());
+            chunks.givePermits();
+        }
+    }
+
     private void serveWhatMayBe() {
         chunks.stopIf(
                 (dataDir, id, machine) -> {
@@ -332,19 +341,23 @@ public final class HostedGroups {
             for (Replica replica : group.replicaSet().holders()) {
                 HostedDir dir = dirs.get(replica.dataDir());
                 if (dir != null) {
-                    standLast(dir, group);
                     serve(dir, group.id(), group.raftGroupId());
+                    judge(dir, group);
                 }
             }
         }
     }
 
-    private void standLast(HostedDir dir, PlacementGroup group) {
-        dir.host()
-                .standLast(
-                        group.raftGroupId(),
-                        Proofs.of(group).unproven(dir.id())
-                                || ranks.of(dir.id(), Optional.of(group.id())) != Rank.SOUND);
+    /**
+     * A replica that is unproven, or on probation, is the last choice to lead, and none to read
+     * from.
+     */
+    private void judge(HostedDir dir, PlacementGroup group) {
+        boolean isDoubted =
+                Proofs.of(group).unproven(dir.id())
+                        || ranks.of(dir.id(), Optional.of(group.id())) != Rank.SOUND;
+        dir.host().standLast(group.raftGroupId(), isDoubted);
+        chunks.answerAsFollower(dir.id(), group.id(), !isDoubted);
     }
 
     /** A data dir's replicas stand last in elections while it is on probation. */
@@ -352,7 +365,7 @@ public final class HostedGroups {
         ranks = now;
         dir.host().standLast(metaGroupId, now.of(dir.id(), Optional.empty()) != Rank.SOUND);
         map.ifPresent(
-                image -> image.placementGroups().values().forEach(group -> standLast(dir, group)));
+                image -> image.placementGroups().values().forEach(group -> judge(dir, group)));
     }
 
     /** The data dirs that serve, each the same object until it is opened again. */
@@ -374,6 +387,9 @@ public final class HostedGroups {
                 && machine.isPresent()
                 && chunks.serve(dir.id(), id, log.get(), machine.get())) {
             LOG.info("serving {} from data dir {}", id, dir.id());
+            map.map(image -> image.placementGroups().get(id))
+                    .filter(group -> group.raftGroupId().equals(raftGroupId))
+                    .ifPresent(group -> judge(dir, group));
         }
     }
 

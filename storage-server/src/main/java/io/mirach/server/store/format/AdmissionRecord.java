@@ -41,6 +41,13 @@ public record AdmissionRecord(
         return readWrite.contains(epoch) || readOnly.contains(epoch);
     }
 
+    /** Whether it admits that epoch, and no other one as a writer. */
+    public boolean leavesAlone(Epoch epoch) {
+        return readWrite.isEmpty()
+                ? readOnly.contains(epoch)
+                : readWrite.size() == 1 && readWrite.get(0).equals(epoch);
+    }
+
     /** Every admitted epoch, ascending. */
     public List<Epoch> epochs() {
         return Stream.concat(readWrite.stream(), readOnly.stream()).distinct().sorted().toList();

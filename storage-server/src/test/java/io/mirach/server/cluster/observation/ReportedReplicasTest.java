@@ -7,6 +7,7 @@ import io.mirach.server.metadata.MetaFixtures;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,8 @@ class ReportedReplicasTest {
     }
 
     private static HeartbeatReply reply(Optional<Long> stamp) {
-        return new HeartbeatReply("node-2", "", 1, Map.of(), 6, stamp, List.of());
+        return new HeartbeatReply(
+                "node-2", "", 1, Map.of(), 6, OptionalInt.of(6), stamp, List.of());
     }
 
     @Test

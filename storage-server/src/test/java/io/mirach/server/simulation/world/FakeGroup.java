@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  */
 public final class FakeGroup {
     private static final long HEARTBEAT_NANOS = 250 * World.MS;
-    private static final long LEASE_NANOS = 800 * World.MS;
+    private static final long CONFIRMED_NANOS = 800 * World.MS;
     private static final long ELECTION_NANOS = World.SECOND;
 
     /** A batch of commands, or else a configuration. */
@@ -77,6 +77,7 @@ public final class FakeGroup {
     private final List<Entry> committed = new ArrayList<>();
     private final Deque<Entry> pending = new ArrayDeque<>();
     private Set<UUID> heldBack = Set.of();
+    private Set<UUID> stalled = Set.of();
     private Members members;
     private long membersIndex = -1;
     private long term;
@@ -144,6 +145,20 @@ public final class FakeGroup {
         heldBack = Set.copyOf(dataDirs);
     }
 
+    /** From now on just these followers apply nothing, though they take all entries. */
+    public void stallApplying(List<UUID> dataDirs) {
+        stalled = Set.copyOf(dataDirs);
+    }
+
+    boolean appliesLate(UUID dataDir) {
+        return stalled.contains(dataDir);
+    }
+
+    /** Another replica that has all entries leads at once, as after a hand-over. */
+    public void handOver(UUID dataDir) {
+        leader.transferLeadership(dataDir);
+    }
+
     /** The next start of a stopped data dir finds its log damaged. */
     public void damageLog(UUID dataDir) {
         Optional.ofNullable(logs.get(dataDir))
@@ -158,8 +173,8 @@ public final class FakeGroup {
         return index > base.index() ? entry(index).position : index < 0 ? LogPosition.NONE : base;
     }
 
-    boolean hasLease(FakeLog<?> log) {
-        return log.equals(leader) && world.now() - log.quorumNanos < LEASE_NANOS;
+    boolean isConfirmed(FakeLog<?> log) {
+        return log.equals(leader) && world.now() - log.quorumNanos < CONFIRMED_NANOS;
     }
 
     /** An entry for the caller to fill. That of a deposed leader is never committed. */

@@ -368,6 +368,14 @@ final class FakeHost implements RaftHost {
 
     @Override
     public ReadLease readLease() {
-        return (from, question, claims) -> Set.of();
+        return new ReadLease() {
+            @Override
+            public Set<UUID> confirm(UUID from, List<Claim> claims) {
+                return Set.of();
+            }
+
+            @Override
+            public void noLeasesHold() {}
+        };
     }
 }

@@ -40,7 +40,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     private static final int SEGMENTS_PER_CHECKPOINT = 6;
     // As in the real log.
     private static final int RECENT_ENTRIES = 16;
-    private static final long HELD_NANOS = 450 * World.MS;
+    private static final long TOLD_NANOS = 200 * World.MS;
 
     private record Contact(long atNanos, long matchIndex, boolean needsBackfill) {}
 
@@ -144,7 +144,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         if (!needsBackfill && stored.lastIndex < group.lastIndex() && (leads() || hasSpace())) {
             stored.lastIndex = group.lastIndex();
             // A follower may hear of commits late, and then has several entries to apply.
-            long lagNanos = leads() ? 0 : world.random().nextLong(10 * World.MS);
+            long lagNanos = leads() ? 0 : world.random().nextLong(TOLD_NANOS);
             world.after(lagNanos + host.raft.network.latencyNanos(), () -> later(this::committed));
         } else if (needsBackfill && world.now() >= backfillDueNanos) {
             backfillDueNanos = world.now() + World.SECOND;
@@ -193,7 +193,9 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     }
 
     private void committed() {
-        if (answers.answer()) {
+        if (!leads() && group.appliesLate(host.peerId())) {
+            world.after(TOLD_NANOS, () -> later(this::committed));
+        } else if (answers.answer()) {
             world.after(world.random().nextLong(100 * World.MS), () -> later(this::applyAll));
         } else {
             applyAll();
@@ -295,12 +297,18 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     }
 
     @Override
-    public CompletableFuture<Void> readable(boolean strict) {
-        // A strict read asks the majority. Any other goes by this replica's own clock.
-        boolean believes = !strict && host.process.seemsSince(quorumNanos) < HELD_NANOS;
-        return leads() && (believes || group.hasLease(this)) && applied().term() == stored.term
+    public CompletableFuture<Void> readable() {
+        return leads() && group.isConfirmed(this) && applied().term() == stored.term
                 ? CompletableFuture.completedFuture(null)
                 : refused(RefusedException.Reason.NOT_READY);
+    }
+
+    @Override
+    public List<UUID> soundFollowers() {
+        return stored.members.voters().stream()
+                .filter(dir -> !dir.equals(host.peerId()) && follower(dir).isSound())
+                .sorted()
+                .toList();
     }
 
     @Override
@@ -382,7 +390,7 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
     @Override
     public CompletableFuture<Void> transferLeadership(UUID peer) {
         if (!leads()
-                || !group.hasLease(this)
+                || !group.isConfirmed(this)
                 || !group.reaches(this, peer)
                 || !group.canWin(group.running.get(peer))) {
             return refused(RefusedException.Reason.NOT_READY);

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * A leader's read-lease questions, whose answers tell its node how full the followers' disks are.
- * To save CPU, it asks only those whose disks were filled. The node forgets the others.
+ * A leader's claims to lead, whose answers tell its node how full the followers' disks are. To save
+ * CPU, it asks only those whose disks were filled. The node forgets the others.
  */
 final class GateQuestions {
     // By so many answers in a row, the follower has measured its disk, and the leader has made the
@@ -37,7 +37,6 @@ final class GateQuestions {
                 .ask(
                         leader.host.peerId(),
                         dir,
-                        ReadLease.Question.CURRENT,
                         List.of(new ReadLease.Claim(group.id, leader.currentTerm())))
                 .thenRun(
                         () -> {

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LogContractIT {
     private static final UUID GROUP = new UUID(1, 1);
     private static final ReadLease.Channel NO_LEASES =
-            (from, to, question, claims) -> CompletableFuture.completedFuture(Set.of());
+            (from, to, claims) -> CompletableFuture.completedFuture(Set.of());
 
     private interface Hosts {
         RaftHost start(Peer peer, RaftHost.StateMachines machines) throws IOException;
@@ -133,7 +133,7 @@ class LogContractIT {
         assertThat(following.status().members())
                 .isEqualTo(new Members(voters, Set.of(learner.id()), false));
         assertRefused(propose(following, 9), "NOT_LEADER");
-        assertRefused(following.readable(false), "NOT_LEADER");
+        assertRefused(following.readable(), "NOT_LEADER");
 
         assertRefused(other.removeGroup(GROUP, without.index()), "NOT_ALLOWED");
         result(
@@ -157,7 +157,7 @@ class LogContractIT {
 
     private ReplicatedLog<Integer> ready(RaftHost host) {
         ReplicatedLog<Integer> log = host.<Integer>log(GROUP).orElseThrow();
-        until.accept(() -> log.readable(false).handle((ok, refusal) -> refusal == null).join());
+        until.accept(() -> log.readable().handle((ok, refusal) -> refusal == null).join());
         return log;
     }
 

@@ -9,6 +9,8 @@ import io.mirach.protocol.ErrorReplyCodec;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.data.ReadPosition;
+import io.mirach.protocol.data.ReadRequestCodec;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -31,6 +33,7 @@ public final class Network {
     private static final long SILENCE_NANOS =
             TransportConfig.DEFAULT.pingAfter().plus(TransportConfig.DEFAULT.deadAfter()).toNanos();
     private static final long SLOW_NANOS = 60 * World.MS;
+    private static final long FAR_NANOS = 8 * World.MS;
     private static final long LATEST_NANOS = 20 * World.SECOND;
 
     /** A node's handlers, for callers of a generation of the meta group. */
@@ -46,6 +49,8 @@ public final class Network {
     private final Map<Map.Entry<String, Opcode>, Long> withheldUntilNanos = new HashMap<>();
     private Optional<String> muted = Optional.empty();
     private Optional<String> slowed = Optional.empty();
+    private final Map<String, String> nearest = new HashMap<>();
+    private long followerReads;
     private double faultRate;
     private long lastLateNanos;
 
@@ -79,6 +84,16 @@ public final class Network {
         slowed = process;
     }
 
+    /** Delays a client's requests to all nodes but one. */
+    public void placeNear(String client, String node) {
+        nearest.put(client, node);
+    }
+
+    /** How many reads were answered that named a follower. */
+    public long followerReads() {
+        return followerReads;
+    }
+
     private boolean loses(SimulatedProcess from, SimulatedProcess to) {
         return isCut(from, to) || (!from.equals(to) && muted.equals(Optional.of(from.name())));
     }
@@ -87,7 +102,8 @@ public final class Network {
         boolean slow =
                 slowed.filter(name -> name.equals(from.name()) != name.equals(to.name()))
                         .isPresent();
-        return latencyNanos() + (slow ? SLOW_NANOS : 0);
+        boolean far = !nearest.getOrDefault(from.name(), to.name()).equals(to.name());
+        return latencyNanos() + (slow ? SLOW_NANOS : 0) + (far ? FAR_NANOS : 0);
     }
 
     /** Whether all cuts have healed, and all late requests have arrived. */
@@ -222,6 +238,14 @@ public final class Network {
                     });
         }
 
+        private boolean readsFromFollower(byte[] body) {
+            return opcode == Opcode.READ
+                    && ReadRequestCodec.decode(Unpooled.wrappedBuffer(body))
+                            .position()
+                            .filter(ReadPosition::ofFollower)
+                            .isPresent();
+        }
+
         private void deliver(byte[] body, boolean awaited) {
             to.loop.offer(
                     () ->
@@ -233,8 +257,13 @@ public final class Network {
                                                             .handle(caller, request))
                                     .thenApply(Network::take)
                                     .whenComplete(
-                                            (answer, failure) ->
-                                                    answered(answer, failure, awaited)));
+                                            (answer, failure) -> {
+                                                followerReads +=
+                                                        failure == null && readsFromFollower(body)
+                                                                ? 1
+                                                                : 0;
+                                                answered(answer, failure, awaited);
+                                            }));
         }
 
         private void answered(byte[] answer, Throwable failure, boolean awaited) {

@@ -5,13 +5,13 @@ import java.util.Optional;
 
 /**
  * How the nodes of a cluster reach each other, and how that is broken. Each node has an address on
- * two planes, so that replication can be cut off while clients and read leases still get through.
- * Nodes are numbered from 1. Confined to one thread, except {@link #close}.
+ * two planes, so that replication can be cut off while clients and confirmations of leaders still
+ * get through. Nodes are numbered from 1. Confined to one thread, except {@link #close}.
  */
 public interface Network extends AutoCloseable {
     /** What travels. */
     enum Plane {
-        /** The native protocol (clients, leases, the cluster map) and HTTP. */
+        /** The native protocol (clients, confirmations, the cluster map) and HTTP. */
         NATIVE,
         /** Raft between nodes. */
         RAFT

@@ -56,12 +56,12 @@ final class CutOffLeader implements Fault {
 
     /**
      * The case for which a new leader waits: the followers, who hear nothing by Raft, elect another
-     * one, and have confirmed the old one's lease up to their vote.
+     * one, and have confirmed the old one up to their vote.
      */
     static CutOffLeader raftOnly() {
         return new CutOffLeader(
                 "cut-raft",
-                "cut a leader's replication, while its read lease is still renewed",
+                "cut a leader's replication, while its peers still confirm it",
                 true,
                 true,
                 List.of(Plane.RAFT));

@@ -44,7 +44,7 @@ import java.util.regex.Pattern;
  * other disks stand still, so their applied indexes are watched too. Confined to one thread.
  */
 final class Pulse implements AutoCloseable {
-    /** A client's time for an attempt, an election, and the end of a lease, on a busy machine. */
+    /** A client's time for an attempt, an election, and the end of a permit, on a busy machine. */
     private static final Duration FAILOVER = Duration.ofSeconds(10);
 
     /** A disk counts as failed when it has hung for 30 s. */

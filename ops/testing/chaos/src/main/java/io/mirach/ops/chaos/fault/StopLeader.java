@@ -3,8 +3,8 @@ package io.mirach.ops.chaos.fault;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 
 /**
- * A leader stands still for longer than its read lease and an election take, and then goes on where
- * it was, with all that was sent to it meanwhile in its sockets.
+ * A leader stands still for longer than an election takes, and then goes on where it was, with all
+ * that was sent to it meanwhile in its sockets.
  */
 final class StopLeader implements Fault {
     @Override
@@ -14,7 +14,7 @@ final class StopLeader implements Fault {
 
     @Override
     public String description() {
-        return "SIGSTOP of a leader, past its lease and an election; then SIGCONT";
+        return "SIGSTOP of a leader, past an election; then SIGCONT";
     }
 
     @Override

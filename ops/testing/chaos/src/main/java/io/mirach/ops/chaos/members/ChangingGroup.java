@@ -336,7 +336,7 @@ final class ChangingGroup implements AutoCloseable {
                     Optional<KillableHost> leader = leader();
                     if (leader.isPresent()) {
                         ReplicatedLog<Long> log = leader.get().replica(group).orElseThrow().log();
-                        answer(log.readable(false).thenApply(done -> leader.get()))
+                        answer(log.readable().thenApply(done -> leader.get()))
                                 .ifPresent(found::add);
                     }
                     return !found.isEmpty();

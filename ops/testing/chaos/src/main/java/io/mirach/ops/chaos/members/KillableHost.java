@@ -48,8 +48,7 @@ final class KillableHost {
     /** Some that can reach each other, not started yet, each with a folder of its own. */
     static List<KillableHost> some(int count, Path folder) {
         List<KillableHost> hosts = new ArrayList<>();
-        ReadLease.Channel leases =
-                (from, to, question, claims) -> ask(hosts, from, to, question, claims);
+        ReadLease.Channel leases = (from, to, claims) -> ask(hosts, from, to, claims);
         for (int i = 0; i < count; i++) {
             hosts.add(
                     new KillableHost(
@@ -59,16 +58,12 @@ final class KillableHost {
     }
 
     private static CompletableFuture<Set<UUID>> ask(
-            List<KillableHost> hosts,
-            UUID from,
-            UUID to,
-            ReadLease.Question question,
-            List<ReadLease.Claim> claims) {
+            List<KillableHost> hosts, UUID from, UUID to, List<ReadLease.Claim> claims) {
+
         Optional<RaftHost> asking = find(hosts, from);
         Optional<RaftHost> asked = find(hosts, to);
         return asking.isPresent() && asked.isPresent()
-                ? CompletableFuture.completedFuture(
-                        asked.get().readLease().confirm(from, question, claims))
+                ? CompletableFuture.completedFuture(asked.get().readLease().confirm(from, claims))
                 : CompletableFuture.failedFuture(new IOException("it is dead"));
     }
 

@@ -54,7 +54,7 @@ final class NumberClient implements AutoCloseable {
     private void use(KillableHost host, Replica leader) {
         long before = newest.get();
         leader.log()
-                .readable(false)
+                .readable()
                 .thenRun(
                         () -> {
                             if (before >= 0 && !leader.ledger().contains(before)) {

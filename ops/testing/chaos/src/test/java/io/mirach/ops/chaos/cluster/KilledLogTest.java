@@ -95,7 +95,7 @@ class KilledLogTest {
                 RatisHost.start(
                         RaftHostConfig.defaults(SELF, raft, self.address()),
                         group -> counter,
-                        (from, to, question, claims) -> CompletableFuture.completedFuture(Set.of()),
+                        (from, to, claims) -> CompletableFuture.completedFuture(Set.of()),
                         (what, cause) -> {})) {
             host.createGroup(new RaftGroupMembers(GROUP, List.of(self), Optional.empty()))
                     .get(LIMIT_SECONDS, TimeUnit.SECONDS);

@@ -148,7 +148,7 @@ final class DirectClient {
         ByteBuf body =
                 ReadRequestCodec.encode(
                         new ReadRequest(
-                                groupOf(block), volume.id(), epoch, volume.head(), block, 1, false),
+                                groupOf(block), volume.id(), epoch, volume.head(), block, 1),
                         allocator);
         return connections
                 .request(address, Opcode.READ, body, ATTEMPT_TIMEOUT)

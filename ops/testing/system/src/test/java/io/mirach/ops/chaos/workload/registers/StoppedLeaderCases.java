@@ -26,7 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** SIGSTOP of a leader for longer than its lease, while another one takes writes. */
+/** SIGSTOP of a leader for longer than an election, while another one takes writes. */
 public abstract class StoppedLeaderCases {
     private static final long BLOCK = 7;
     private static final int READS = 100;
@@ -36,7 +36,7 @@ public abstract class StoppedLeaderCases {
     private final History history = new History(System::nanoTime);
 
     @Test
-    void aLeaderThatWasStoppedPastItsLeaseAnswersNoReadFromThePast() throws Exception {
+    void aLeaderThatWasStoppedAnswersNoReadFromThePast() throws Exception {
         Cluster cluster = SharedCluster.get().processes();
         cluster.createVolume("registers", Volume.MIN_SIZE_BYTES, Volume.MIN_EXTENT_BYTES);
         try (EventLoops loops = EventLoops.start("stopped-leader", 1);
@@ -78,7 +78,7 @@ public abstract class StoppedLeaderCases {
         List<CompletableFuture<OptionalLong>> reads = new ArrayList<>();
         leader.pause();
         try {
-            // Only another leader can acknowledge it, after the old one's lease.
+            // Only another leader can acknowledge it.
             client.write(BLOCK).get(LIMIT_SECONDS, TimeUnit.SECONDS);
             for (int i = 0; i < READS; i++) {
                 reads.add(client.readFrom(address, BLOCK));
