@@ -158,7 +158,8 @@ final class StaleSurvivors {
         readAll();
         // A flatten that the map has found may still be under way.
         for (Volume volume : cluster.map().volumes().values()) {
-            if (volume.origin().isEmpty()) {
+            // The acceptor may have made a volume with stripes, which would be widened again.
+            if (volume.origin().isEmpty() && volume.stripes() <= 1) {
                 stage.move(volume.id(), source, other, SlotBits.ALL);
             }
         }
