@@ -4,6 +4,7 @@ import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.Interval;
 import io.mirach.client.routing.LeaderRouter.Target;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
@@ -41,13 +42,21 @@ final class HeldPermits {
             EnumSet.of(ErrorCode.TIMEOUT, ErrorCode.UNREACHABLE, ErrorCode.NOT_LEADER);
 
     /**
+     * @param volume as it was known when the permit was asked for
      * @param near the follower to read from, if it is not the leader
      */
-    private record Held(Permit permit, long askedNanos, long askedAtMs, Optional<Target> near) {
+    private record Held(
+            Permit permit, Volume volume, long askedNanos, long askedAtMs, Optional<Target> near) {
         /** By both clocks: the monotonic one stands still while a host sleeps. */
         boolean lasts() {
             return Scheduler.nanoTime() - askedNanos < Permit.LASTS_NANOS
                     && Math.abs(Scheduler.wallTimeMs() - askedAtMs) < LASTS.toMillis();
+        }
+
+        /** An equal one will not do: a slot may have left, been written, and returned. */
+        @SuppressWarnings("ReferenceEquality")
+        boolean isFor(Volume now) {
+            return now == volume;
         }
 
         ReadPosition at(UUID dataDir, long ownIndex) {
@@ -107,10 +116,12 @@ final class HeldPermits {
             }
             return ownIndex == OwnWrites.UNDER_WAY
                     ? Optional.empty()
-                    : Optional.ofNullable(held).filter(Held::lasts);
+                    : Optional.ofNullable(held)
+                            .filter(now -> now.isFor(life.volume()) && now.lasts());
         }
 
         private void renew(Target leader) {
+            Volume volume = life.volume();
             long askedNanos = Scheduler.nanoTime();
             long askedAtMs = Scheduler.wallTimeMs();
             Consumer<Permit> keep =
@@ -118,6 +129,7 @@ final class HeldPermits {
                             held =
                                     new Held(
                                             permit,
+                                            volume,
                                             askedNanos,
                                             askedAtMs,
                                             routing.nearFollower(permit));

@@ -71,6 +71,7 @@ final class LaggingReplica {
         tell("second writer", Mode.SHARED, this::letAnotherWrite);
         tell("takeover", Mode.READ_WRITE, this::takeOver);
         tell("takeover at a new leader", Mode.READ_WRITE, this::takeOverAtNewLeader);
+        tell("slot that returns at once", Mode.READ_WRITE, this::moveOneAwayAndBack);
         tell("slots that return", Mode.READ_WRITE, this::moveAwayAndBack);
         tell("takeover after a move", Mode.READ_WRITE, this::takeOverAfterMove);
     }
@@ -157,6 +158,16 @@ final class LaggingReplica {
         stage.move(volume, home, other, SlotBits.ALL);
         writeOwn();
         stage.beginMove(volume, other, home, SlotBits.ALL);
+        awaitRelease();
+    }
+
+    /** Its group keeps other slots, so no move waits for the permit. */
+    private void moveOneAwayAndBack() {
+        long slot = SlotBits.ofExtent((long) BLOCK * Block.BYTES / EXTENT_BYTES);
+        stage.beginMove(volume, home, other, slot);
+        stage.await("the move ends", World.MS, () -> stage.moveOf(volume).isEmpty());
+        writeOwn();
+        stage.beginMove(volume, other, home, slot);
         awaitRelease();
     }
 
