@@ -215,6 +215,10 @@ final class NodeConnection {
             fail(call, closedBy);
         } else if (!greeted) {
             unwritten.add(call);
+            // A read from a follower has far less time than a connection.
+            if (call.opcode == Opcode.READ) {
+                startTicking();
+            }
         } else if (call.reply.isDone()) {
             // Given up by the one who asked, before anything was sent.
             fail(call, unreachable("cancelled"));
@@ -303,7 +307,7 @@ final class NodeConnection {
             fail(call, new MirachException(ErrorCode.TIMEOUT, detail));
         }
         dropAbandoned();
-        if (probe.begin(nextId - FIRST_ID, System.nanoTime())) {
+        if (greeted && probe.begin(nextId - FIRST_ID, System.nanoTime())) {
             ping(TIMED_PING_ID);
         }
         if (pending.isEmpty() && unwritten.isEmpty()) {
@@ -318,7 +322,7 @@ final class NodeConnection {
             closed(unreachable("silent for " + config.deadAfter().toMillis() + " ms"));
             return;
         }
-        if (!pingOut && isSilent(now - lastReceivedNanos)) {
+        if (greeted && !pingOut && isSilent(now - lastReceivedNanos)) {
             pingOut = true;
             pingSentNanos = now;
             ping(PING_ID);
