@@ -39,7 +39,7 @@ final class HeldPermits {
     private static final long AVOIDED_NANOS = TimeUnit.SECONDS.toNanos(10);
     // A follower that merely lags says something else, and may answer the next read.
     private static final Set<ErrorCode> AVOIDED_AFTER =
-            EnumSet.of(ErrorCode.TIMEOUT, ErrorCode.UNREACHABLE, ErrorCode.NOT_LEADER);
+            EnumSet.of(ErrorCode.TIMEOUT, ErrorCode.UNREACHABLE, ErrorCode.NOT_READY);
 
     /**
      * @param volume as it was known when the permit was asked for

@@ -150,9 +150,9 @@ class PermitsTest {
     void aFollowerAnswersOnlyAtThatEntryOfThatRaftGroup() {
         long index = await(write(1));
         assertThat(await(read(EPOCH, at(index, true)))).isEqualTo((byte) 1);
-        assertThat(failure(read(EPOCH, at(index + 1, true)))).isEqualTo(ErrorCode.NOT_READY);
+        assertThat(failure(read(EPOCH, at(index + 1, true)))).isEqualTo(ErrorCode.NOT_LEADER);
         ReadPosition recovered = new ReadPosition(new UUID(1, 1), Replica.DIR, index, true);
-        assertThat(failure(read(EPOCH, recovered))).isEqualTo(ErrorCode.NOT_READY);
+        assertThat(failure(read(EPOCH, recovered))).isEqualTo(ErrorCode.NOT_LEADER);
     }
 
     @Test
@@ -164,10 +164,10 @@ class PermitsTest {
     @Test
     void aFollowerInDoubtRefuses() {
         served.service.answerAsFollower(Replica.DIR, PG, false);
-        assertThat(failure(read(EPOCH, at(0, true)))).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(failure(read(EPOCH, at(0, true)))).isEqualTo(ErrorCode.NOT_READY);
         served.service.answerAsFollower(Replica.DIR, PG, true);
         served.replica.damage.mayDiffer(Replica.GROUP, "a test says so");
-        assertThat(failure(read(EPOCH, at(0, true)))).isEqualTo(ErrorCode.NOT_LEADER);
+        assertThat(failure(read(EPOCH, at(0, true)))).isEqualTo(ErrorCode.NOT_READY);
     }
 
     /** It has yet to hear of that. */

@@ -71,8 +71,12 @@ final class NodeDistances {
         void ping(int count) {
             long sentNanos = Scheduler.nanoTime();
             requests.request(address, Opcode.PING, Unpooled.EMPTY_BUFFER, TIMEOUT)
-                    .thenAccept(
-                            reply -> {
+                    .whenComplete(
+                            (reply, failure) -> {
+                                if (failure != null) {
+                                    nanos = UNKNOWN;
+                                    return;
+                                }
                                 reply.release();
                                 nanos =
                                         Math.min(

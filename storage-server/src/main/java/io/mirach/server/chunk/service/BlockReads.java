@@ -73,11 +73,12 @@ final class BlockReads {
             ReadRequest request, ReadPosition position, long keyTag) {
         ServedGroup group = groups.get(request.placementGroup(), position.dataDir());
         if (group == null || !group.isFitAsFollower()) {
-            return CompletableFuture.failedFuture(MirachException.notLeader(Optional.empty()));
+            return failed(ErrorCode.NOT_READY, "this replica answers no reads for now");
         }
+        // Lagging is normal, and dashboards do not count this answer as an error.
         return group.hasReached(position)
                 ? byPosition(group, request, keyTag)
-                : failed(ErrorCode.NOT_READY, "this replica is behind");
+                : CompletableFuture.failedFuture(MirachException.notLeader(Optional.empty()));
     }
 
     private CompletableFuture<ReadReply> byPosition(
