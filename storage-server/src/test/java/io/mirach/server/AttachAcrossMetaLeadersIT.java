@@ -29,6 +29,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -191,7 +192,14 @@ class AttachAcrossMetaLeadersIT {
                 Opcode.READ,
                 () ->
                         ReadRequestCodec.encode(
-                                new ReadRequest(group, volume.id(), epoch, volume.head(), block, 1),
+                                new ReadRequest(
+                                        group,
+                                        volume.id(),
+                                        Optional.of(epoch),
+                                        volume.head(),
+                                        block,
+                                        1,
+                                        Optional.empty()),
                                 ByteBufAllocator.DEFAULT));
     }
 }

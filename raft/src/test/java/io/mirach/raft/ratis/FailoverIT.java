@@ -211,6 +211,27 @@ class FailoverIT {
     }
 
     @Test
+    void theLeaderNamesTheFollowersThatAnswerIt() {
+        try (TestCluster cluster = three()) {
+            UUID group = cluster.createGroup();
+            ReplicatedLog<Receipt> log = cluster.leader(group).log(group);
+            List<Node> followers = cluster.followers(group);
+            await().untilAsserted(
+                            () ->
+                                    assertThat(log.soundFollowers())
+                                            .containsExactlyInAnyOrder(
+                                                    followers.get(0).id, followers.get(1).id));
+            assertThat(followers.get(0).log(group).soundFollowers()).isEmpty();
+
+            followers.get(1).stop();
+            await().untilAsserted(
+                            () ->
+                                    assertThat(log.soundFollowers())
+                                            .containsExactly(followers.get(0).id));
+        }
+    }
+
+    @Test
     void leaderWhosePeersDoNotConfirmItAnswersNoReads() {
         try (TestCluster cluster = three()) {
             UUID group = cluster.createGroup();

@@ -275,24 +275,6 @@ class ReplicatedLogIT {
     }
 
     @Test
-    void theLeaderNamesTheFollowersThatAnswerIt() {
-        get(log.propose(command("a")));
-        List<Node> followers = cluster.followers(group);
-        await().untilAsserted(
-                        () ->
-                                assertThat(log.soundFollowers())
-                                        .containsExactlyInAnyOrder(
-                                                followers.get(0).id, followers.get(1).id));
-        assertThat(followers.get(0).log(group).soundFollowers()).isEmpty();
-
-        followers.get(1).stop();
-        await().untilAsserted(
-                        () ->
-                                assertThat(log.soundFollowers())
-                                        .containsExactly(followers.get(0).id));
-    }
-
-    @Test
     void leadershipMovesToTheNamedPeer() {
         get(log.propose(command("before")));
         Node target = cluster.followers(group).get(1);

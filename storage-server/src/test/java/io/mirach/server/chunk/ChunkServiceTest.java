@@ -50,6 +50,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -138,11 +139,12 @@ class ChunkServiceTest {
     void requestsOverTheWireAreAnswered() {
         WriteRequest write =
                 Commands.writeRequest(Commands.identity(0, 1), 4096, filled(8192, 3), false);
+        long before = replica.machine.visibleIndex();
         assertThat(handle(Opcode.WRITE, WriteRequestCodec.encode(write, ByteBufAllocator.DEFAULT)))
-                .isEmpty();
+                .isEqualTo(ByteBuffer.allocate(Long.BYTES).putLong(before + 1).array());
         ZeroRequest zero = new ZeroRequest(PG, Commands.identity(0, 2), 8192, 4096);
         assertThat(handle(Opcode.ZERO, ZeroRequestCodec.encode(zero, ByteBufAllocator.DEFAULT)))
-                .isEmpty();
+                .isEqualTo(ByteBuffer.allocate(Long.BYTES).putLong(before + 2).array());
         byte[] read =
                 handle(
                         Opcode.READ,

@@ -283,7 +283,13 @@ class PermissionsIT {
                             readAs(
                                     caller,
                                     new ReadRequest(
-                                            group, theirs.id(), held.epoch(), theirs.head(), 0, 1)))
+                                            group,
+                                            theirs.id(),
+                                            Optional.of(held.epoch()),
+                                            theirs.head(),
+                                            0,
+                                            1,
+                                            Optional.empty())))
                     .isEqualTo(ErrorCode.FORBIDDEN);
             assertThat(
                             readAs(
@@ -314,7 +320,13 @@ class PermissionsIT {
                             readAs(
                                     caller,
                                     new ReadRequest(
-                                            group, mine, held.epoch(), theirs.head(), 0, 1)))
+                                            group,
+                                            mine,
+                                            Optional.of(held.epoch()),
+                                            theirs.head(),
+                                            0,
+                                            1,
+                                            Optional.empty())))
                     .isEqualTo(ErrorCode.FENCED);
             ZeroRequest zero =
                     new ZeroRequest(

@@ -22,22 +22,4 @@ public record ReadRequest(
         int blockCount,
         Optional<ReadPosition> position) {
     public static final int MAX_BLOCKS = 256;
-
-    /** A strict read of the head, under an attachment. */
-    public ReadRequest(
-            PlacementGroupId placementGroup,
-            VolumeId volume,
-            Epoch epoch,
-            LayerId layer,
-            long firstBlock,
-            int blockCount) {
-        this(
-                placementGroup,
-                volume,
-                Optional.of(epoch),
-                layer,
-                firstBlock,
-                blockCount,
-                Optional.empty());
-    }
 }

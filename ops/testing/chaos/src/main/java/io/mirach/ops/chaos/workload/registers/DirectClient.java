@@ -148,7 +148,13 @@ final class DirectClient {
         ByteBuf body =
                 ReadRequestCodec.encode(
                         new ReadRequest(
-                                groupOf(block), volume.id(), epoch, volume.head(), block, 1),
+                                groupOf(block),
+                                volume.id(),
+                                Optional.of(epoch),
+                                volume.head(),
+                                block,
+                                1,
+                                Optional.empty()),
                         allocator);
         return connections
                 .request(address, Opcode.READ, body, ATTEMPT_TIMEOUT)
