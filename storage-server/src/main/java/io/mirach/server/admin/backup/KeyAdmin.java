@@ -214,12 +214,15 @@ public final class KeyAdmin {
     }
 
     private Optional<StoredKeyView> foreignChain(String store, Set<String> keys) {
+        // The removal of an own chain may end while the store is listed.
+        Set<UUID> ownBefore = desk.backups().chains().keySet();
         try {
             return storedKeys(store, Optional.empty())
                     .filter(
                             each ->
                                     each.backups() > 0
                                             && each.key().filter(keys::contains).isPresent())
+                    .filter(each -> !ownBefore.contains(each.chain()))
                     .filter(each -> !desk.backups().chains().containsKey(each.chain()))
                     .findFirst();
         } catch (MirachException e) {
