@@ -55,6 +55,7 @@ final class DirectClient {
     private static final int MAX_READS_PER_NODE = 512;
     private static final double COPY_SHARE = 0.15;
     private static final int MAX_COPY_DELAY_MS = 3_000;
+    private static final int SEARCH_PAUSE_MS = 20;
     private static final int RECENT_MS = 1_500;
 
     private final String name;
@@ -118,17 +119,35 @@ final class DirectClient {
     }
 
     /** Reads a block from one replica, which need not lead. */
-    void read(long block) {
+    CompletableFuture<OptionalLong> read(long block) {
         PlacementGroupId group = groupOf(block);
         List<String> replicas = replicasOf(group);
         if (replicas.isEmpty()) {
-            return;
+            return CompletableFuture.failedFuture(
+                    new MirachException(
+                            ErrorCode.NO_SUCH_PLACEMENT_GROUP, group + " has no replica"));
         }
         String target = leaders.get(group);
         if (target == null || random.nextBoolean()) {
             target = replicas.get(random.nextInt(replicas.size()));
         }
-        readFrom(target, block);
+        return readFrom(target, block);
+    }
+
+    /** Looks for the leader, and fails only with its final refusal. */
+    CompletableFuture<Void> readUntilAnswered(long block) {
+        return read(block)
+                .<Void>thenApply(value -> null)
+                .exceptionallyCompose(
+                        failure -> {
+                            if (FutureFailure.named(failure).code().handling()
+                                    == ErrorCode.Handling.FAIL) {
+                                return CompletableFuture.failedFuture(failure);
+                            }
+                            CompletableFuture<Void> paused = new CompletableFuture<>();
+                            pace.after(SEARCH_PAUSE_MS, () -> paused.complete(null));
+                            return paused.thenCompose(again -> readUntilAnswered(block));
+                        });
     }
 
     /**

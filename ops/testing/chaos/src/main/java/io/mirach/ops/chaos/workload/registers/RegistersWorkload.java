@@ -20,12 +20,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 
 /**
  * A few hot blocks in every placement group, each a register: many calls at once write values that
  * nobody else writes, and read. Half of the blocks are written through the ordinary client, half by
- * the {@link DirectClient}, which also reads them all. Further blocks, the cold ones, are written
- * once and then read.
+ * the {@link DirectClient}, which also reads them all. The ordinary client reads none of that half:
+ * its permits take it for the only writer under its epoch. Further blocks, the cold ones, are
+ * written once and then read.
  */
 public final class RegistersWorkload implements Workload {
     /**
@@ -161,16 +163,18 @@ public final class RegistersWorkload implements Workload {
                                         return null;
                                     }));
         }
-        allBlocks().forEach(block -> calls.add(session().read(block)));
+        readBySession().forEach(block -> calls.add(session().read(block)));
+        directBlocks.forEach(block -> calls.add(holder().direct().readUntilAnswered(block)));
         Awaiting.all(calls, "writes to be taken or refused, and reads to be answered");
         return refusing;
     }
 
+    private List<Long> readBySession() {
+        return Stream.concat(sessionBlocks.stream(), coldBlocks.stream()).toList();
+    }
+
     private List<Long> allBlocks() {
-        List<Long> all = new ArrayList<>(sessionBlocks);
-        all.addAll(directBlocks);
-        all.addAll(coldBlocks);
-        return all;
+        return Stream.concat(readBySession().stream(), directBlocks.stream()).toList();
     }
 
     /** Writes so much to one placement group, beside the registers: its log grows. */
@@ -217,7 +221,7 @@ public final class RegistersWorkload implements Workload {
         }
         List<Long> all = allBlocks();
         for (int i = 0; i < SESSION_READERS; i++) {
-            sessionLane(holder, all, holder.session()::read, READ_PAUSE_MS);
+            sessionLane(holder, readBySession(), holder.session()::read, READ_PAUSE_MS);
         }
         for (int i = 0; i < DIRECT_WRITERS; i++) {
             directWrites(holder, WRITE_PAUSE_MS);
@@ -319,7 +323,8 @@ public final class RegistersWorkload implements Workload {
             calls.add(session().write(block).thenCompose(written -> session().read(block)));
         }
         for (long block : directBlocks) {
-            calls.add(holder().direct().write(block).thenCompose(written -> session().read(block)));
+            DirectClient direct = holder().direct();
+            calls.add(direct.write(block).thenCompose(written -> direct.readUntilAnswered(block)));
         }
         for (long block : coldBlocks) {
             calls.add(session().read(block));
