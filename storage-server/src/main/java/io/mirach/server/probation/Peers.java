@@ -6,7 +6,8 @@ import java.util.stream.LongStream;
 public final class Peers {
     private static final long SLOW_TIMES = 5;
     private static final long BUSY_TIMES = 2;
-    private static final long BUSY_BYTES_PER_SECOND = 1 << 20;
+    private static final double LIGHT_BYTES_PER_SECOND = 2 << 20;
+    private static final double MAX_LOAD_FACTOR = 10;
 
     private Peers() {}
 
@@ -28,10 +29,13 @@ public final class Peers {
     }
 
     /**
-     * Probes queue behind guests. If that counted, probation would follow a hot group from node to
-     * node.
+     * By what factor a node's or disk's own load may lengthen its times. Probes queue behind
+     * guests, and probation must not follow a hot group from node to node. But a slow leader moves
+     * more than its peers too, so the excuse grows with the rate.
      */
-    public static boolean isBusy(long bytesPerSecond, LongStream ofPeers) {
-        return bytesPerSecond >= Math.max(BUSY_BYTES_PER_SECOND, BUSY_TIMES * upperMedian(ofPeers));
+    public static double loadFactor(long bytesPerSecond, LongStream ofPeers) {
+        return bytesPerSecond < BUSY_TIMES * upperMedian(ofPeers)
+                ? 1
+                : Math.max(1, Math.min(MAX_LOAD_FACTOR, bytesPerSecond / LIGHT_BYTES_PER_SECOND));
     }
 }

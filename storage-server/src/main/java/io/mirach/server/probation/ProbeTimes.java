@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 
 /** The recent round trips of one size of probe, on one path. Not thread-safe. */
 final class ProbeTimes {
-    private static final long WINDOW_NANOS = Duration.ofSeconds(10).toNanos();
+    static final long WINDOW_NANOS = Duration.ofSeconds(10).toNanos();
 
     private record Sample(long atNanos, long tookNanos) {}
 

@@ -3,8 +3,10 @@ package io.mirach.server.probation;
 import io.mirach.server.probation.ProbeMessages.Answer;
 import io.mirach.server.probation.ProbePath.Network;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -55,6 +57,8 @@ final class ProbedDir {
 
     private record Evidence(Cause cause, String text, long atNanos) {}
 
+    private record LoadFactor(double value, long atNanos) {}
+
     private record Delay(ProbePath path, boolean large, long nanos, long usualNanos) {
         @Override
         public String toString() {
@@ -72,6 +76,8 @@ final class ProbedDir {
     private final List<ProbePath> paths;
     private final ProbationTerm faults = new ProbationTerm();
     private final ProbationTerm restarts = new ProbationTerm();
+    // The highest of the window first, then the highest since that one, and so on.
+    private final Deque<LoadFactor> loads = new ArrayDeque<>();
     private Optional<Answer> last = Optional.empty();
     private Optional<Evidence> evidence = Optional.empty();
     private Optional<Evidence> silence = Optional.empty();
@@ -133,6 +139,19 @@ final class ProbedDir {
 
     long bytesPerSecond() {
         return last.map(Answer::bytesPerSecond).orElse(0L);
+    }
+
+    /** See {@link Peers#loadFactor}. A factor holds as long as the samples that it explains. */
+    void loaded(double factor, long nowNanos) {
+        loads.removeIf(
+                load ->
+                        load.value() <= factor
+                                || nowNanos - load.atNanos() > ProbeTimes.WINDOW_NANOS);
+        loads.add(new LoadFactor(factor, nowNanos));
+    }
+
+    private double loadFactor() {
+        return loads.isEmpty() ? 1 : loads.element().value();
     }
 
     boolean isDoubtedHere(long nowNanos) {
@@ -287,7 +306,8 @@ final class ProbedDir {
                                 .toArray();
                 long usual = Peers.upperMedian(Arrays.stream(others));
                 long excused = stretched(usual, overloadNanos(peers, nowNanos), SLOW_NANOS);
-                if (others.length > 0 && Peers.isSlow(own, excused, SLOW_NANOS)) {
+                if (others.length > 0
+                        && Peers.isSlow((long) (own / loadFactor()), excused, SLOW_NANOS)) {
                     delays.add(new Delay(path, large, own, usual));
                 }
             }

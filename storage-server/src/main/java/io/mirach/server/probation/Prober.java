@@ -147,9 +147,9 @@ final class Prober {
         if (!doubted.isEmpty()) {
             peersOf(doubted.get(0)).stream()
                     .filter(dir -> !doubted.contains(dir) && dir.canWitness(now))
-                    // One that is busy, or has just restarted, gives no samples.
+                    // One that has just restarted gives no samples.
                     .sorted(
-                            Comparator.comparing((ProbedDir dir) -> isExcused(dir, now))
+                            Comparator.comparing((ProbedDir dir) -> isCold(dir, now))
                                     .thenComparing(dir -> dir.verdict(now).isPresent()))
                     .limit(WITNESSES)
                     .forEach(watched::add);
@@ -207,17 +207,19 @@ final class Prober {
                 ProbeMessages.decode(reply.get(), Answer.class),
                 isMaintained.test(dir.target.node()),
                 nowNanos);
-        if (!isExcused(dir, nowNanos)) {
+        dir.loaded(
+                Peers.loadFactor(
+                        dir.bytesPerSecond(),
+                        LongStream.concat(
+                                LongStream.of(ownBytesPerSecond.getAsLong()),
+                                peersOf(dir).stream().mapToLong(ProbedDir::bytesPerSecond))),
+                nowNanos);
+        if (!isCold(dir, nowNanos)) {
             path.times(large).add(nowNanos - sentNanos, nowNanos);
         }
     }
 
-    private boolean isExcused(ProbedDir dir, long nowNanos) {
-        return dir.isCold(Duration.ofNanos(nowNanos - begunNanos).toMillis())
-                || Peers.isBusy(
-                        dir.bytesPerSecond(),
-                        LongStream.concat(
-                                LongStream.of(ownBytesPerSecond.getAsLong()),
-                                peersOf(dir).stream().mapToLong(ProbedDir::bytesPerSecond)));
+    private boolean isCold(ProbedDir dir, long nowNanos) {
+        return dir.isCold(Duration.ofNanos(nowNanos - begunNanos).toMillis());
     }
 }

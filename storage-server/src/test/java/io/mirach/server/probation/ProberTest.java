@@ -178,6 +178,54 @@ class ProberTest {
     }
 
     @Test
+    void theOnlyBusyNodeIsSlowIfItsRateDoesNotExplainItsDelay() {
+        cluster.nodes.get(0).bytesPerSecond = 5 << 20;
+        fault((from, to, network, bytes) -> 20);
+        assertNobodyIsSuspected(60);
+
+        fault((from, to, network, bytes) -> 50);
+        assertConvictedWithin(10, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
+    void noRateExplainsLongPauses() {
+        cluster.nodes.get(0).bytesPerSecond = 200 << 20;
+        fault((from, to, network, bytes) -> 300);
+        assertConvictedWithin(12, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
+    void delaysUnderALoadThatHasEndedDoNotCount() {
+        cluster.nodes.get(0).bytesPerSecond = 200 << 20;
+        fault((from, to, network, bytes) -> 90);
+        assertNobodyIsSuspected(30);
+
+        cluster.nodes.get(0).bytesPerSecond = 0;
+        fault((from, to, network, bytes) -> QUICK_MS);
+        assertNobodyIsSuspected(30);
+    }
+
+    @Test
+    void delaysUnderALoadThatFellAndThenEndedDoNotCount() {
+        for (int run = 0; run < 10; run++) {
+            cluster = new ProbingNodes(1 + run, false);
+            cluster.pass(20);
+            cluster.nodes.get(0).bytesPerSecond = 20 << 20;
+            cluster.wire =
+                    (from, to, network, bytes) ->
+                            to == 0 ? cluster.random.nextExponential() * 50 : QUICK_MS;
+            assertNobodyIsSuspected(12);
+
+            cluster.nodes.get(0).bytesPerSecond = 18 << 20;
+            assertNobodyIsSuspected(9);
+
+            cluster.nodes.get(0).bytesPerSecond = 0;
+            heal();
+            assertNobodyIsSuspected(20);
+        }
+    }
+
+    @Test
     void aDistantZoneIsNotSlowUntilItGetsSlower() {
         cluster = new ProbingNodes(seed, true);
         fault((from, to, network, bytes) -> 15 + bytes / 5e3);

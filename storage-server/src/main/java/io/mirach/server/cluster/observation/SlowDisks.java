@@ -96,17 +96,13 @@ final class SlowDisks {
     }
 
     private Optional<String> slowReads(Speed speed) {
-        return slowReads(speed, Reads::ms, Reads.SLOW_MS)
-                .or(() -> slowReads(speed, Reads::pendingMs, Reads.HUNG_MS))
-                .filter(
-                        any ->
-                                !Peers.isBusy(
-                                        speed.bytesPerSecond(),
-                                        ofPeers(speed, Speed::bytesPerSecond)))
-                .or(() -> slowReads(speed, Reads::pendingMs, UNANSWERED_MS));
+        return slowReads(speed, Reads::ms, Reads.SLOW_MS, true)
+                .or(() -> slowReads(speed, Reads::pendingMs, Reads.HUNG_MS, true))
+                .or(() -> slowReads(speed, Reads::pendingMs, UNANSWERED_MS, false));
     }
 
-    private Optional<String> slowReads(Speed speed, ToLongFunction<Reads> measure, long leastMs) {
+    private Optional<String> slowReads(
+            Speed speed, ToLongFunction<Reads> measure, long leastMs, boolean loadExcuses) {
         ToLongFunction<Speed> msOf = disk -> disk.reads().map(measure::applyAsLong).orElse(-1L);
         long own = msOf.applyAsLong(speed);
         if (own < leastMs) {
@@ -114,7 +110,12 @@ final class SlowDisks {
         }
         long[] others = ofPeers(speed, msOf).filter(ms -> ms >= 0).toArray();
         long usual = Peers.upperMedian(Arrays.stream(others));
-        return others.length > 0 && Peers.isSlow(own, usual, leastMs)
+        double factor =
+                loadExcuses
+                        ? Peers.loadFactor(
+                                speed.bytesPerSecond(), ofPeers(speed, Speed::bytesPerSecond))
+                        : 1;
+        return others.length > 0 && Peers.isSlow((long) (own / factor), usual, leastMs)
                 ? Optional.of(took("a read", own, usual))
                 : Optional.empty();
     }

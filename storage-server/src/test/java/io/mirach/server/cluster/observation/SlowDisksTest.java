@@ -135,6 +135,13 @@ class SlowDisksTest {
         requireSlow(1);
     }
 
+    @Test
+    void theOnlyBusyDiskIsSlowIfItsRateDoesNotExplainItsReads() {
+        bytesPerSecondOfFirst = 2 << 20;
+        readsPend(1_500, 0, 0);
+        requireSlow(1);
+    }
+
     private void readsPend(long... pendingMs) {
         for (int second = 0; second < 5; second++) {
             nowNanos += TimeUnit.SECONDS.toNanos(1);
