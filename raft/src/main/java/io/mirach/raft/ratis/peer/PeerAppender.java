@@ -64,6 +64,10 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     private final EntryReader reader;
     private final ErrorPauses pauses = new ErrorPauses();
     private final ToldCommits commits = new ToldCommits();
+    private final LateCopy late =
+            new LateCopy(
+                    () -> getRaftLog().getNextIndex() - 1,
+                    () -> getRaftLog().getLastCommittedIndex());
     private boolean noticeInFlight;
     private boolean noticed;
     private long noticedNanos;
@@ -268,7 +272,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         try {
             boolean more = true;
             while (more) {
-                boolean hasTurn = link.takeTurn(this);
+                boolean hasTurn = !late.isHolding() && link.takeTurn(this);
                 stalled = !hasTurn || pauses.isPausing() || needsBackfill || !window.hasRoom();
                 more = link.isUp() && !pauses.isPausing() && sendOne(hasTurn);
             }
@@ -300,16 +304,32 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         if (made == null) {
             return false;
         }
-        AppendEntriesRequestProto request = commits.trim(made, link.windowBytes());
+        AppendEntriesRequestProto request = commits.trim(late.excuse(made), link.windowBytes());
         callId++;
         Sent sent = window.add(request);
         if (!sent.heartbeat()) {
-            getFollower().increaseNextIndex(sent.firstIndex() + request.getEntriesCount());
+            long next = sent.firstIndex() + request.getEntriesCount();
+            getFollower().increaseNextIndex(next);
+            if (late.sent(next - 1, sent.bytes() / request.getEntriesCount(), System.nanoTime())) {
+                lookSoon();
+            }
         }
         resetHeartbeatTrigger();
         getFollower().updateLastRpcSendTime(sent.heartbeat());
         link.send(PeerFrame.APPEND, request, new AppendAnswer(sent));
         return entries;
+    }
+
+    private void lookSoon() {
+        link.loop().schedule(this::look, LateCopy.LOOK_NANOS, TimeUnit.NANOSECONDS);
+    }
+
+    private void look() {
+        if (late.look(System.nanoTime())) {
+            lookSoon();
+        } else {
+            send();
+        }
     }
 
     /** Null if there are none to be read now, or what comes before them is not known here. */
@@ -395,6 +415,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         follower.updateCommitIndex(reply.getFollowerCommit());
         if (follower.updateMatchIndex(reply.getMatchIndex())) {
             follower.updateNextIndex(reply.getMatchIndex() + 1);
+            late.answered(reply.getMatchIndex());
             progress(reply.getMatchIndex());
         }
     }
