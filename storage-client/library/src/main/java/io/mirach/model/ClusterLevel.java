@@ -25,6 +25,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on no leader has a read lease, and every leader honours permits. */
     public static final int PERMITS = 7;
 
+    /** From this level on replicas are compared by two checksums of each block. */
+    public static final int CONDENSED_DIGESTS = 7;
+
     // Apply and the meta group's recovery read the next six, for states from before a raise.
     // Without them, a replica that lags across that raise would diverge.
 

@@ -4,6 +4,7 @@ import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Result;
 import io.mirach.admin.VerificationView.State;
 import io.mirach.admin.VerificationView.Verdict;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Proof;
 import io.mirach.model.Proofs;
@@ -137,12 +138,18 @@ final class Comparison {
     }
 
     /** See {@link DigestPiece}. */
-    static int series(Proof.Kind kind) {
-        return kind.ordinal();
+    private int series() {
+        boolean condenses = means.ledger().level() >= ClusterLevel.CONDENSED_DIGESTS;
+        return proof.kind().ordinal() + (condenses ? DigestPiece.CONDENSED : 0);
+    }
+
+    /** Whether condensed or not. */
+    static boolean isOf(Proof.Kind kind, DigestPiece piece) {
+        return piece.series() % DigestPiece.CONDENSED == kind.ordinal();
     }
 
     private void compareNext() {
-        DigestPiece piece = new DigestPiece(series(proof.kind()), nextExtent, pieceBlocks);
+        DigestPiece piece = new DigestPiece(series(), nextExtent, pieceBlocks);
         CompletableFuture<Verification.Outcome> found =
                 means.pieces()
                         .compare(

@@ -41,7 +41,7 @@ final class DigestJob {
     // Guarded by this.
     private ReplicaDigest answer;
     // Confined to the thread that takes the steps.
-    private final StateDigest digest = new StateDigest();
+    private final StateDigest digest;
     private final OwnRecords own;
     private Optional<StatePiece> piece = Optional.empty();
     private long heldSinceNanos = Scheduler.nanoTime();
@@ -58,6 +58,7 @@ final class DigestJob {
         this.group = group;
         this.order = order;
         this.state = state;
+        this.digest = new StateDigest(order.piece().condenses());
         this.own = new OwnRecords(state);
         this.gate = gate;
         this.damageListener = damageListener;

@@ -50,6 +50,10 @@ public final class ProofLedger {
                         .isPresent();
     }
 
+    int level() {
+        return state.get().level().inForce();
+    }
+
     void requireCurrent(PlacementGroup group) {
         if (!isCurrent(group)) {
             throw new MirachException(

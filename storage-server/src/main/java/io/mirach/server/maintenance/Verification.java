@@ -155,7 +155,7 @@ public final class Verification {
 
         /** Only {@code pg verify} reports lost blocks. A scrub or certification would never end. */
         private boolean passesLost() {
-            return piece.series() != Comparison.series(Proof.Kind.VERIFICATION);
+            return !Comparison.isOf(Proof.Kind.VERIFICATION, piece);
         }
 
         private void lookLater(long order) {

@@ -23,16 +23,21 @@ import io.mirach.server.store.failure.DamagedBlockException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,7 +86,7 @@ class DigestTest {
     }
 
     private static String digest(StateExport state, Random pages) {
-        StateDigest digest = new StateDigest();
+        StateDigest digest = new StateDigest(false);
         StateDigests.forEachPage(
                 state, () -> MIN_PAGE_BYTES + pages.nextInt(200 << 10), digest::add);
         assertThat(digest.blocks()).isEqualTo(state.countBlocks());
@@ -92,6 +97,36 @@ class DigestTest {
         try (StateExport state = replica.machine.export()) {
             return digest(state, new Random(1));
         }
+    }
+
+    @Test
+    void aCondensedDigestTellsBlocksWithTheSameCrc32cApart() {
+        Set<Long> crcs = new HashSet<>();
+        Set<String> digests = new HashSet<>();
+        for (int content = 1; content <= 2; content++) {
+            ByteBuffer block =
+                    ByteBuffer.allocate(4096).order(ByteOrder.LITTLE_ENDIAN).putInt(0, content);
+            CRC32C crc = new CRC32C();
+            crc.update(block.array(), 0, 4092);
+            block.putInt(4092, (int) crc.getValue());
+            crc.update(block.array(), 4092, 4);
+            crcs.add(crc.getValue());
+            try (Replica replica =
+                    new Replica(folder.resolve("of" + content), StoreConfigs.unflushed())) {
+                replica.apply(
+                        Commands.open(Commands.VOLUME, Commands.HEAD),
+                        Commands.admit(Commands.VOLUME, 1, Commands.EPOCH));
+                replica.apply(Commands.write(0, 1, block.array()));
+                StateDigest digest = new StateDigest(true);
+                try (StateExport state = replica.machine.export()) {
+                    StateDigests.forEachPage(state, () -> MIN_PAGE_BYTES, digest::add);
+                }
+                assertThat(digest.blocks()).isEqualTo(1);
+                digests.add(digest.end());
+            }
+        }
+        assertThat(crcs).hasSize(1);
+        assertThat(digests).hasSize(2);
     }
 
     @Test
@@ -340,7 +375,7 @@ class DigestTest {
     @Test
     void resultIsKeptAndTheFirstOrderOfAnIdCounts() {
         fill();
-        StateDigest all = new StateDigest();
+        StateDigest all = new StateDigest(false);
         try (StateExport state = leader.machine.export()) {
             for (StatePiece piece = StatePiece.of(state, ALL); piece.hasMore(); ) {
                 piece.hashPage(all, MIN_PAGE_BYTES, ByteBufAllocator.DEFAULT, found -> {});

@@ -134,7 +134,7 @@ class ProofModelTest {
     private static Hashed hash(Replica replica, DigestPiece order) {
         try (StateExport state = replica.machine.export()) {
             StatePiece piece = StatePiece.of(state, order);
-            StateDigest digest = new StateDigest();
+            StateDigest digest = new StateDigest(true);
             while (piece.hasMore()) {
                 piece.hashPage(
                         digest,

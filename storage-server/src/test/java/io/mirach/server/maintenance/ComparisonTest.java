@@ -20,6 +20,7 @@ import io.mirach.model.Proof;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.protocol.Json;
+import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
@@ -50,6 +51,7 @@ class ComparisonTest {
     private MetaState state = MetaFixtures.secured(ClusterLevel.OLDEST_SERVING, false);
     private final ProofLedger ledger = new ProofLedger(() -> state, () -> true, this::log);
     private Asked asked;
+    private DigestPiece lastPiece;
     private long nanos;
     private int pieceBlocks = 10;
 
@@ -66,6 +68,7 @@ class ComparisonTest {
     private Comparison start(Proof proof) {
         Comparison.Pieces pieces =
                 (group, replicas, urgent, piece, progress) -> {
+                    lastPiece = piece;
                     asked =
                             new Asked(
                                     replicas,
@@ -123,6 +126,22 @@ class ComparisonTest {
 
     private Proof certification() {
         return Proofs.of(group()).certification(NEW).orElseThrow();
+    }
+
+    @Test
+    void aPieceTellsItsKindAtEachLevel() {
+        for (int level : List.of(ClusterLevel.OLDEST_SERVING, ClusterLevel.CONDENSED_DIGESTS)) {
+            for (Proof.Kind kind : Proof.Kind.values()) {
+                state = MetaFixtures.secured(level, false);
+                start(kind);
+
+                assertThat(lastPiece.condenses())
+                        .isEqualTo(level >= ClusterLevel.CONDENSED_DIGESTS);
+                assertThat(Proof.Kind.values())
+                        .filteredOn(each -> Comparison.isOf(each, lastPiece))
+                        .containsExactly(kind);
+            }
+        }
     }
 
     @Test

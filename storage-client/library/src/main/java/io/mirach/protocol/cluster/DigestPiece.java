@@ -9,6 +9,9 @@ package io.mirach.protocol.cluster;
  *     empty
  */
 public record DigestPiece(int series, long fromExtent, int blocks) {
+    /** Added to a series, from level 7 on: checksums are hashed in place of the blocks' data. */
+    public static final int CONDENSED = 1 << 8;
+
     /** No blocks, and a series of its own. */
     public static final DigestPiece RECORDS = new DigestPiece(-1, 0, 0);
 
@@ -17,5 +20,9 @@ public record DigestPiece(int series, long fromExtent, int blocks) {
             throw new IllegalArgumentException(
                     "a piece of " + blocks + " blocks from extent " + fromExtent);
         }
+    }
+
+    public boolean condenses() {
+        return series >= CONDENSED;
     }
 }

@@ -1,11 +1,14 @@
 package io.mirach.server.store.copy;
 
+import io.mirach.model.Block;
+import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.ChunkKeys;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.zip.CRC32;
 
 /**
  * Hashes a placement group's state, as {@link StateExport} brings it, with SHA-256: keys and values
@@ -15,10 +18,19 @@ import java.util.HexFormat;
  */
 public final class StateDigest {
     private final MessageDigest sha256;
+    private final CRC32 crc = new CRC32();
+    private final ByteBuffer sum = ByteBuffer.allocate(Integer.BYTES);
+    private final boolean condenses;
     private long blocks;
     private long bytes;
 
-    public StateDigest() {
+    /**
+     * @param condenses whether a block counts by its stored CRC32C and a CRC32, and not by its
+     *     data. The first alone would not do: it is the same for all blocks that end with their own
+     *     CRC32C
+     */
+    public StateDigest(boolean condenses) {
+        this.condenses = condenses;
         try {
             sha256 = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
@@ -30,17 +42,23 @@ public final class StateDigest {
     public void add(StatePage page) {
         ByteBuf entries = page.entries();
         bytes += entries.readableBytes();
-        for (ByteBuffer part : entries.nioBuffers()) {
-            sha256.update(part);
-        }
-        int at = entries.readerIndex();
-        while (at < entries.writerIndex()) {
-            int keyBytes = entries.getUnsignedByte(at);
-            int valueBytes = entries.getUnsignedShort(at + 1);
-            if (keyBytes == ChunkKeys.BLOCK_KEY_BYTES) {
-                blocks++;
+        ByteBuffer all = entries.nioBuffer().slice();
+        for (int at = 0; at < all.capacity(); ) {
+            all.clear();
+            int keyBytes = Byte.toUnsignedInt(all.get(at));
+            int valueBytes = Short.toUnsignedInt(all.getShort(at + 1));
+            int end = at + StatePage.ENTRY_HEADER_BYTES + keyBytes + valueBytes;
+            boolean isBlock = keyBytes == ChunkKeys.BLOCK_KEY_BYTES;
+            blocks += isBlock ? 1 : 0;
+            if (condenses && isBlock && valueBytes == BlockValue.BYTES) {
+                sha256.update(all.position(at).limit(end - Block.BYTES));
+                crc.reset();
+                crc.update(all.limit(end));
+                sha256.update(sum.putInt(0, (int) crc.getValue()).array());
+            } else {
+                sha256.update(all.position(at).limit(end));
             }
-            at += StatePage.ENTRY_HEADER_BYTES + keyBytes + valueBytes;
+            at = end;
         }
     }
 

@@ -18,7 +18,7 @@ public final class StateDigests {
     }
 
     public static String read(StateExport state, Consumer<DamagedBlockException> damaged) {
-        StateDigest digest = new StateDigest();
+        StateDigest digest = new StateDigest(false);
         forEachPage(state, () -> PAGE_BYTES, damaged, digest::add);
         return digest.end();
     }
