@@ -10,6 +10,8 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * A digest of the content of a disk that follows changes at the cost of what changed: the SHA-256
@@ -24,6 +26,7 @@ public final class ContentDigest {
     /** So many numbers make the hash of a block. */
     public static final int LANES = 4;
 
+    private static final int THREAD_BYTES = 128 << 10;
     private static final byte[] ZEROES = new byte[Block.BYTES];
 
     private final MessageDigest sha256;
@@ -96,6 +99,43 @@ public final class ContentDigest {
         for (int at = 0; at < lengthBytes; at += Block.BYTES) {
             add(Block.indexOf(offsetBytes + at), bytes, from + at);
         }
+    }
+
+    /** Blocks that held one content hold another now. Several threads hash a long range. */
+    void replace(long offsetBytes, byte[] before, byte[] after, int lengthBytes) {
+        if (lengthBytes <= THREAD_BYTES) {
+            replace(offsetBytes, before, after, 0, lengthBytes);
+            return;
+        }
+        List<ContentDigest> changes =
+                IntStream.range(0, (lengthBytes + THREAD_BYTES - 1) / THREAD_BYTES)
+                        .parallel()
+                        .map(part -> part * THREAD_BYTES)
+                        .mapToObj(
+                                from ->
+                                        ofNothing()
+                                                .replace(
+                                                        offsetBytes,
+                                                        before,
+                                                        after,
+                                                        from,
+                                                        Math.min(lengthBytes, from + THREAD_BYTES)))
+                        .toList();
+        for (ContentDigest change : changes) {
+            add(change);
+            grownBytes += change.grownBytes;
+        }
+    }
+
+    private ContentDigest replace(
+            long offsetBytes, byte[] before, byte[] after, int from, int end) {
+        for (int at = from; at < end; at += Block.BYTES) {
+            if (!Arrays.equals(before, at, at + Block.BYTES, after, at, at + Block.BYTES)) {
+                remove(Block.indexOf(offsetBytes + at), before, at);
+                add(Block.indexOf(offsetBytes + at), after, at);
+            }
+        }
+        return this;
     }
 
     public void add(ContentDigest other) {

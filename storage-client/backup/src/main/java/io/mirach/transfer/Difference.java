@@ -39,6 +39,9 @@ public final class Difference {
 
         void zeroes(long offsetBytes, int lengthBytes) throws IOException, InterruptedException;
 
+        /** Told of each read of the newer version, as it is sent. */
+        default void reading(CompletableFuture<?> read, int lengthBytes) {}
+
         /** Whether to {@link #pause} now, after so many bytes were read since the last pause. */
         default boolean wantsPause(long readBytes) {
             return false;
@@ -195,12 +198,14 @@ public final class Difference {
             after = new byte[before.length];
         }
         bytesInFlight += length;
-        steps.add(
+        Step step =
                 new Step(
                         offset,
                         length,
                         read(from, offset, length),
-                        read(Optional.of(to), offset, length)));
+                        read(Optional.of(to), offset, length));
+        steps.add(step);
+        sink.reading(step.after(), length);
     }
 
     /** Less than was asked for where the version ends. */
@@ -240,16 +245,12 @@ public final class Difference {
             throw e;
         }
         take(step.after(), after, step.lengthBytes());
+        digest.ifPresent(sum -> sum.replace(step.offsetBytes(), before, after, step.lengthBytes()));
         boolean cutOff = step.offsetBytes() >= to.sizeBytes();
         for (int at = 0; at < step.lengthBytes(); ) {
             int start = at;
             Kind kind = kindAt(at);
             while (at < step.lengthBytes() && kindAt(at) == kind) {
-                if (kind != Kind.SAME && digest.isPresent()) {
-                    long block = (step.offsetBytes() + at) / Block.BYTES;
-                    digest.get().remove(block, before, at);
-                    digest.get().add(block, after, at);
-                }
                 at += Block.BYTES;
             }
             if (kind == Kind.DATA) {

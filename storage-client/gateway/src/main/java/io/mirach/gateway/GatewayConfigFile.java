@@ -6,6 +6,7 @@ import static io.mirach.config.ConfigFile.size;
 import static io.mirach.config.ConfigFile.time;
 
 import io.mirach.backup.BackupSettings;
+import io.mirach.backup.chain.Pace;
 import io.mirach.backup.worker.WorkerConfig;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
@@ -48,7 +49,7 @@ import java.util.Optional;
  *   shutdown-timeout: 20s
  *   threads: 2
  *   busy-poll: true
- *   backup-rate: 64MiB               # per second, as a backup worker; 0: no limit
+ *   backup-rate: 64MiB               # per second, as a backup worker; 0: no limit; else automatic
  *   restore-rate: 256MiB
  * backups: {keys: /etc/mirach/keys}  # makes it a backup worker, which needs no listen
  * }</pre>
@@ -145,11 +146,11 @@ public final class GatewayConfigFile {
                                                 size(
                                                         "limits.backup-rate",
                                                         limits.backupRate(),
-                                                        WorkerConfig.DEFAULT_BACKUP_RATE),
+                                                        Pace.AUTOMATIC),
                                                 size(
                                                         "limits.restore-rate",
                                                         limits.restoreRate(),
-                                                        WorkerConfig.DEFAULT_RESTORE_RATE))),
+                                                        Pace.AUTOMATIC))),
                 Optional.ofNullable(content.requireNvmeAuthentication())
                         .map(required -> required ? WithoutSecret.NOBODY : WithoutSecret.ANYBODY)
                         .orElse(WithoutSecret.LOCAL_ROOT),

@@ -11,14 +11,19 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * What the jobs of a process share: two rates, and a {@link BufferBudget} each for parts and for
  * reads of volumes. Thread-safe.
  */
 public final class Pace implements AutoCloseable {
+    /** In place of a rate: as fast as the cluster answers without delay. */
+    public static final long AUTOMATIC = -1;
+
+    // Of automatic rates, so that a busy cluster is still backed up.
+    private static final long LEAST_BACKUP_RATE = 64L << 20;
+    private static final long LEAST_RESTORE_RATE = 256L << 20;
+
     static final int PARTS = 6;
     static final int PARTS_PER_JOB = PARTS / 2;
     static final int READERS = 6;
@@ -42,8 +47,8 @@ public final class Pace implements AutoCloseable {
     /** Owns the threads, which must begin each task at once. */
     public Pace(long backupBytesPerSecond, long restoreBytesPerSecond, ExecutorService threads) {
         this.threads = threads;
-        backup = new Rate(backupBytesPerSecond);
-        restore = new Rate(restoreBytesPerSecond);
+        backup = Rate.of(backupBytesPerSecond, LEAST_BACKUP_RATE);
+        restore = Rate.of(restoreBytesPerSecond, LEAST_RESTORE_RATE);
     }
 
     /** For one job on that store. */
@@ -61,7 +66,7 @@ public final class Pace implements AutoCloseable {
 
         /** Waits for the memory of one walk, which must use the result as its sink. */
         ReaderTurns reader(Difference.Sink sink) throws InterruptedException {
-            return new ReaderTurns(readers, store, sink);
+            return new ReaderTurns(readers, store, sink, backup);
         }
 
         /** Runs work that has one part in memory, and asks for no other. */
@@ -111,33 +116,5 @@ public final class Pace implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdownNow();
-    }
-
-    static final class Rate {
-        /** So much of a pause may be made up for. */
-        private static final long BURST_NANOS = 100_000_000;
-
-        private final long bytesPerSecond;
-        private final AtomicLong paidUntilNanos = new AtomicLong(System.nanoTime());
-
-        private Rate(long bytesPerSecond) {
-            if (bytesPerSecond < 0) {
-                throw new IllegalArgumentException("a negative rate: " + bytesPerSecond);
-            }
-            this.bytesPerSecond = bytesPerSecond;
-        }
-
-        /** Returns early at an interrupt, which stays set. */
-        void take(long bytes) {
-            if (bytesPerSecond == 0) {
-                return;
-            }
-            long costNanos = (long) (bytes * 1e9 / bytesPerSecond);
-            long earliest = System.nanoTime() - BURST_NANOS;
-            long due = paidUntilNanos.updateAndGet(paid -> Math.max(paid, earliest) + costNanos);
-            while (due - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
-                LockSupport.parkNanos(due - System.nanoTime());
-            }
-        }
     }
 }

@@ -3,6 +3,7 @@ package io.mirach.backup.chain;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.transfer.Difference;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Holds a reader's lease for one walk, and passes it on in turns, so that a large backup does not
@@ -15,14 +16,16 @@ final class ReaderTurns implements Difference.Sink, AutoCloseable {
     private final BufferBudget readers;
     private final ObjectStore store;
     private final Difference.Sink sink;
+    private final Rate rate;
     private BufferBudget.Lease lease;
 
     /** Waits for the first turn. The sink is paused before each later wait. */
-    ReaderTurns(BufferBudget readers, ObjectStore store, Difference.Sink sink)
+    ReaderTurns(BufferBudget readers, ObjectStore store, Difference.Sink sink, Rate rate)
             throws InterruptedException {
         this.readers = readers;
         this.store = store;
         this.sink = sink;
+        this.rate = rate;
         this.lease = readers.take(store, Thread.currentThread());
     }
 
@@ -35,6 +38,11 @@ final class ReaderTurns implements Difference.Sink, AutoCloseable {
     @Override
     public void zeroes(long offsetBytes, int lengthBytes) throws IOException, InterruptedException {
         sink.zeroes(offsetBytes, lengthBytes);
+    }
+
+    @Override
+    public void reading(CompletableFuture<?> read, int lengthBytes) {
+        rate.watch(read, lengthBytes);
     }
 
     @Override

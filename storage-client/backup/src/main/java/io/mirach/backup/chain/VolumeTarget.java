@@ -29,10 +29,10 @@ final class VolumeTarget implements Target, AutoCloseable {
     private record Write(CompletableFuture<Void> done, int bytes) {}
 
     private final VolumeIo volume;
-    private final Pace.Rate rate;
+    private final Rate rate;
     private final Set<Write> inFlight = ConcurrentHashMap.newKeySet();
 
-    VolumeTarget(VolumeIo volume, Pace.Rate rate) {
+    VolumeTarget(VolumeIo volume, Rate rate) {
         this.volume = volume;
         this.rate = rate;
     }
@@ -99,7 +99,9 @@ final class VolumeTarget implements Target, AutoCloseable {
                     ByteBufAllocator.DEFAULT
                             .directBuffer(lengthBytes)
                             .writeBytes(from, start, lengthBytes);
-            add(volume.write(offsetBytes, copy), lengthBytes);
+            CompletableFuture<Void> done = volume.write(offsetBytes, copy);
+            rate.watch(done, lengthBytes);
+            add(done, lengthBytes);
         }
 
         @Override
