@@ -31,7 +31,18 @@ public final class MirachCli {
     public static void main(String[] args) {
         CommandLine commandLine = commandLineFor(args, CliContext.ofProcess(), installed());
         commandLine.setOut(ResultWriter.ofProcess());
-        System.exit(run(commandLine, args));
+        int exitCode = run(commandLine, args);
+        endHttpClients();
+        System.exit(exitCode);
+    }
+
+    /** Java would wait 0.3 s for their threads, and before Java 21 they cannot be closed. */
+    private static void endHttpClients() {
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (thread.getName().endsWith("-SelectorManager")) {
+                thread.interrupt();
+            }
+        }
     }
 
     /** Those that modules contribute, in the order of their places. */
