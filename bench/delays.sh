@@ -7,8 +7,9 @@ numbers "$rounds"
 ((EUID == 0)) || usage
 own_network "$@"
 
-add_slow_device() {
+build_tools() { # and the device that delays packets
     local setting
+    cc -O2 -Wall -Wextra -Werror -o commits "$root/bench/commits.c" -lnbd
     cc -O2 -Wall -Wextra -Werror -o delay "$root/bench/delay.c"
     ip tuntap add dev slow mode tun
     ip link set slow mtu 65000 txqueuelen 4096 up
@@ -36,7 +37,15 @@ delay_links() { # MILLISECONDS 'ADDRESS PORTS'...: of a round trip to these list
     done
 }
 
-timed() { # KIND JOB [SECONDS]: prints a line of JSON, as 'load' does
+# These two print a line of JSON, as 'load' does.
+commits() { # KIND [SECONDS [VOLUME]]
+    local seconds=${2:-$runtime} before writes
+    before=$(ticks "$1")
+    writes=$(./commits "nbd+unix:///${3:-measured}?socket=$1.sock" "$seconds")
+    jq -nc "{rate: ($writes / $seconds), cpu: ($(($(ticks "$1") - before)) * 1000000 / $hertz / $writes)}"
+}
+
+timed() { # KIND JOB [SECONDS]
     load "$1" "$2" --time_based --runtime="${3:-$runtime}"
 }
 

@@ -41,7 +41,8 @@ reversed() { # WORDS
 
 # A job is fio's MODE:SIZE:DEPTH. The depth 1x32 means depth 1 on each of the 32 small volumes.
 workload() { # JOB: in words
-    echo "$1" | sed '/^rand/!s/^/sequential /; s/^rand/random /; s/:/, /; s/k:/ KiB, depth /; s/x32/ on each of 32 volumes/'
+    echo "$1" | sed '/^commits$/c eight random writes of 4 KiB, then a flush
+        /^rand/!s/^/sequential /; s/^rand/random /; s/:/, /; s/k:/ KiB, depth /; s/x32/ on each of 32 volumes/'
 }
 
 engine() { # KIND VOLUME: fio's options

@@ -243,6 +243,10 @@ form_closed() { # NODES [OPTION...]: also logs in
     printed 1
 }
 
+use_wide_volumes() { # POOL: new volumes lie in all of its groups, as they do anyway before 0.7.0
+    [[ $("$mirach" pool set --help) != *--stripes* ]] || cli pool set "$1" --stripes 64 >/dev/null
+}
+
 gateway() { # NAME [SETTING [MORE_ADDRESSES]]
     cat >"$1.yaml" <<END
 name: $1
