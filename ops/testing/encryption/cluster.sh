@@ -33,6 +33,7 @@ start_vault() {
 
 encrypted_cluster() { # MORE_ADDRESSES [NODE_SETTING]; Vault is running
     closed_cluster '' "$1" "transit: {address: '$VAULT_ADDR', token-file: $node_token}"$'\n'"${2:-}"
+    use_wide_volumes default
     cli project set bank >/dev/null
     cli master-key create bank >/dev/null
     cli master-key check bank >/dev/null

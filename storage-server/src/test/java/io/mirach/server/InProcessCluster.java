@@ -9,11 +9,15 @@ import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.pool.PoolClient;
+import io.mirach.admin.pool.PoolSettings;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.Pool;
+import io.mirach.model.Slot;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.server.chunk.service.ChunkServiceConfig;
@@ -216,7 +220,14 @@ public final class InProcessCluster implements AutoCloseable {
 
     public ClusterView init() {
         int onePerDir = size() * config(0).dataDirs().size();
-        return admin().initCluster(new InitRequest(httpAddresses(), onePerDir));
+        ClusterView formed = admin().initCluster(new InitRequest(httpAddresses(), onePerDir));
+        useWideVolumes(admin());
+        return formed;
+    }
+
+    /** So that tests cross placement groups, unless a volume has its own stripes. */
+    public static void useWideVolumes(AdminClient admin) {
+        new PoolClient(admin).set(Pool.DEFAULT, PoolSettings.NONE.withStripes(Slot.COUNT));
     }
 
     /** Asks the nodes in order. It keeps its connections until a node starts or stops. */

@@ -253,8 +253,12 @@ public final class SlotPlan {
             return;
         }
         Widths there = widthsIn(change.to());
-        int width =
-                Math.min(targets.size(), Math.max(there.needed(root), there.ofNew(root.stripes())));
+        int ofNew =
+                there.ofNew(
+                        root.sizeBytes(),
+                        root.stripes(),
+                        dir -> Optional.ofNullable(sight.rooms().get(dir)));
+        int width = Math.min(targets.size(), Math.max(there.needed(root), ofNew));
         int share = (Slot.COUNT + width - 1) / width;
         ToIntFunction<Load.Weighed> slots = group -> Long.bitCount(SlotBits.in(root, group.id()));
         int missing =

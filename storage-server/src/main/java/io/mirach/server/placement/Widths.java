@@ -11,8 +11,10 @@ import io.mirach.model.Volume;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.move.SlotMoves;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
@@ -23,11 +25,14 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class Widths {
     private static final int MEMBERS_PER_GROUP = 8;
+    // How many full stripes of new volumes a median disk holds.
+    private static final int STRIPES_PER_DISK = 16;
 
     private final ClusterImage image;
     private final Pool pool;
     private final int level;
     private final int widest;
+    private final boolean sharesAllDisks;
     private final Set<UUID> disks;
 
     /** The pool must exist. */
@@ -41,6 +46,7 @@ public final class Widths {
                         .filter(group -> !state.moves().retirement().groups().contains(group.id()))
                         .toList();
         this.widest = Math.max(1, Math.min(Slot.COUNT, groups.size()));
+        this.sharesAllDisks = haveTheSameDisks(groups);
         this.disks =
                 groups.stream().flatMap(group -> disks(group).stream()).collect(Collectors.toSet());
     }
@@ -65,10 +71,39 @@ public final class Widths {
      * Of a volume that is new in the pool.
      *
      * @param stripes its own setting
+     * @param rooms by data dir
      */
-    public int ofNew(int stripes) {
+    public int ofNew(
+            long sizeBytes, int stripes, Function<UUID, Optional<ClusterSight.Room>> rooms) {
         return Math.min(
-                widest, stripes != Stripes.AUTO ? stripes : pool.stripes().orElse(Slot.COUNT));
+                widest,
+                stripes != Stripes.AUTO
+                        ? stripes
+                        : pool.stripes().orElseGet(() -> bySize(sizeBytes, rooms)));
+    }
+
+    private int bySize(long sizeBytes, Function<UUID, Optional<ClusterSight.Room>> rooms) {
+        // Nothing would widen an image for its clones yet.
+        if (level < Stripes.LEVEL) {
+            return Slot.COUNT;
+        }
+        if (sharesAllDisks) {
+            return 1;
+        }
+        long[] capacities =
+                disks.stream()
+                        .flatMap(disk -> rooms.apply(disk).stream())
+                        .mapToLong(ClusterSight.Room::capacityBytes)
+                        .sorted()
+                        .toArray();
+        // A new meta leader has heard of no disk. Wide is slower, but fills none.
+        return capacities.length == 0
+                ? Slot.COUNT
+                : (int)
+                        Math.ceil(
+                                (double) sizeBytes
+                                        * STRIPES_PER_DISK
+                                        / capacities[capacities.length / 2]);
     }
 
     /** What a family is widened to: for its members' stripes, or for their number. */

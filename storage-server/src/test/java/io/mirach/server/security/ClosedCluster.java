@@ -94,6 +94,7 @@ final class ClosedCluster implements AutoCloseable {
         assertThat(atSocket(2).joinNode(new NodeJoinRequest(codes.get(1))).missingNodes()).isZero();
         logIn();
         nodes.awaitHealthy();
+        InProcessCluster.useWideVolumes(nodes.admin());
     }
 
     /** Around nodes that have, or will have, their names as state-dirs in that folder. */

@@ -83,7 +83,11 @@ public final class NewSlots {
                 new SlotAssignment.Wish(
                         pool,
                         request.sizeBytes(),
-                        new Widths(state, pool).ofNew(request.stripes()),
+                        new Widths(state, pool)
+                                .ofNew(
+                                        request.sizeBytes(),
+                                        request.stripes(),
+                                        observations.disks()::lastRoom),
                         request.stripes() != Stripes.AUTO,
                         request.near());
         Map<UUID, Long> liveOfDirs = liveOfDirs(image);

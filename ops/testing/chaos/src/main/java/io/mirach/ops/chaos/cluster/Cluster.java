@@ -11,8 +11,12 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.VerificationView;
 import io.mirach.admin.access.GrantRequest;
+import io.mirach.admin.pool.PoolClient;
+import io.mirach.admin.pool.PoolSettings;
 import io.mirach.cli.CliClock;
 import io.mirach.client.cipher.SectorCipher;
+import io.mirach.model.Pool;
+import io.mirach.model.Slot;
 import io.mirach.model.Stripes;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeKey;
@@ -282,6 +286,11 @@ public final class Cluster implements AutoCloseable {
             ZonedPool.create(this, placementGroups);
         }
         awaitServing();
+        // Most workloads are to cross groups.
+        new PoolClient(admin)
+                .set(
+                        zoned ? ZonedPool.NAME : Pool.DEFAULT,
+                        PoolSettings.NONE.withStripes(Slot.COUNT));
     }
 
     /** Before the start of a closed cluster: all volumes are to be encrypted. */

@@ -11,6 +11,7 @@ import io.mirach.admin.pool.PoolClient;
 import io.mirach.admin.pool.PoolSettings;
 import io.mirach.admin.pool.PoolView;
 import io.mirach.model.Pool;
+import io.mirach.model.Slot;
 import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
@@ -77,7 +78,8 @@ public final class Mover implements AutoCloseable {
                         Optional.of(GROUPS),
                         Optional.empty(),
                         Optional.empty());
-        pools.create(new CreatePoolRequest(SECOND, like.replicas(), settings));
+        pools.create(
+                new CreatePoolRequest(SECOND, like.replicas(), settings.withStripes(Slot.COUNT)));
         cluster.countGroups(GROUPS);
         cluster.awaitServing();
         cluster.await(
