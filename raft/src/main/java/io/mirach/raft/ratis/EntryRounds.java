@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the small entries of a data dir's groups leave together, so that they share packets, wakeups
@@ -33,6 +34,7 @@ final class EntryRounds {
     private int answeredCommands;
     private int expectedCommands;
     private boolean isShared;
+    private @Nullable Member lastDone;
     // How much longer than at best the recent entries took.
     private long queueingNanos;
     private long endedNanos;
@@ -133,9 +135,14 @@ final class EntryRounds {
                 underWay.remove(this);
                 if (underWay.isEmpty()) {
                     endedNanos = now;
+                    lastDone = this;
                     expectedCommands = answeredCommands + waitingCommands - commands + queued;
                     answeredCommands = 0;
-                    linger.begin(isShared ? 0 : expectedCommands, entryNanos, endedNanos);
+                    linger.begin(
+                            isShared ? 0 : expectedCommands,
+                            waitingCommands + queued > 0,
+                            entryNanos,
+                            endedNanos);
                     plan(endedNanos);
                 }
             }
@@ -146,7 +153,10 @@ final class EntryRounds {
         long left = beganNanos + Math.min(2 * queueingNanos, MAX_NANOS) - now;
         if (underWay.isEmpty()) {
             if (!isShared) {
-                return linger.leftNanos(waitingCommands, now);
+                // Its writers say nothing of another group's.
+                return waiting.size() == 1 && waiting.contains(lastDone)
+                        ? linger.leftNanos(waitingCommands, now)
+                        : 0;
             }
             left =
                     waitingCommands >= expectedCommands

@@ -55,6 +55,20 @@ class LingerTest {
         assertThat(entries.subList(1, entries.size())).hasSizeGreaterThan(750).containsOnly(depth);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 8, 32})
+    void aBurstSharesOneEntryHoweverLateItComes(int commands) {
+        for (int burst = 0; burst < 20; burst++) {
+            for (int i = 0; i < commands; i++) {
+                write(1);
+                time.advance(Duration.ofNanos(MS / 100));
+            }
+            time.advance(Duration.ofMillis(10));
+        }
+        assertThat(entries.subList(0, 2)).containsExactly(1, commands - 1);
+        assertThat(entries.subList(2, entries.size())).containsOnly(commands);
+    }
+
     @Test
     void singleWriterNeverWaits() {
         CompletableFuture<Integer> last = write(1);
