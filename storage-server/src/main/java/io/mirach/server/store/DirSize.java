@@ -60,9 +60,8 @@ record DirSize(
                         ? Math.max(blockCacheBytes, 96 * unit)
                         : blockCacheBytes,
                 buffers,
-                buffers > writeBufferBytes
-                        ? Math.max(familyBufferBytes, buffers / 2)
-                        : familyBufferBytes,
+                // Small ones are searched faster, but eight flushes should fill the base level.
+                familyBufferBytes * Math.max(1, unit / MIB),
                 Math.max(baseLevelBytes, 128 * unit),
                 Math.max(tableBytes, 4 * unit),
                 // An index that was written in tables of 8 MiB has over 1,100 per TiB.
@@ -100,7 +99,7 @@ record DirSize(
         return new DirSize(
                 between(blockCacheBytes, wanted.blockCacheBytes, part),
                 between(writeBufferBytes, wanted.writeBufferBytes, part),
-                between(familyBufferBytes, wanted.familyBufferBytes, part),
+                wanted.familyBufferBytes,
                 wanted.baseLevelBytes,
                 wanted.tableBytes,
                 between(rocksFiles, wanted.rocksFiles, part),

@@ -11,8 +11,8 @@ import java.time.Duration;
  * @param readCacheBytes cache of blocks that were read, over all data dirs; 0 for none
  * @param writeBufferBytes unflushed data, divided among the data dirs; beyond its part a dir
  *     flushes
- * @param groupWriteBufferBytes unflushed data of one column family before it is flushed; more if
- *     the write buffers grow with the disk
+ * @param groupWriteBufferBytes unflushed data of one column family before it is flushed; for each
+ *     TiB of the disk
  * @param blobFileBytes a file of blocks is closed at this size
  * @param backgroundJobs threads per data dir that flush and compact
  * @param maxOpenFiles files that one data dir's RocksDB keeps open at most; more on a large disk
@@ -76,7 +76,7 @@ public record StoreConfig(
                 AUTOMATIC,
                 AUTOMATIC,
                 AUTOMATIC,
-                64 * MIB,
+                16 * MIB,
                 128 * MIB,
                 DirShare.JOBS,
                 1024,

@@ -138,7 +138,8 @@ final class StoreOptions implements AutoCloseable {
         return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(hints)
                 .setTableFormatConfig(table)
                 .setWriteBufferSize(share.size().familyBufferBytes())
-                .setMaxWriteBufferNumber(3)
+                // WriteBuffers bounds their memory.
+                .setMaxWriteBufferNumber(12)
                 // The first read after each sorts them all anew, and a flush has them in memory.
                 .setMemtableMaxRangeDeletions(MAX_RANGE_DELETIONS)
                 // A flushed file holds keys only and is small: few merges of many files cost less.

@@ -21,7 +21,7 @@ class DirSizeTest {
     private static final long DESCRIPTORS = 524_288;
     private static final StoreConfig DEFAULTS = StoreConfig.defaults();
     private static final DirSize SMALL =
-            new DirSize(32 * MIB, 128 * MIB, 64 * MIB, 32 * MIB, 8 * MIB, 1024, 16_384);
+            new DirSize(32 * MIB, 128 * MIB, 16 * MIB, 32 * MIB, 8 * MIB, 1024, 16_384);
 
     @TempDir Path dir;
 
@@ -64,7 +64,7 @@ class DirSizeTest {
         assertThat(size(DEFAULTS, 1, machine(64 * GIB, 1), 256 * GIB)).isEqualTo(SMALL);
         assertThat(size(DEFAULTS, 12, machine(64 * GIB, 12), 256 * GIB))
                 .isEqualTo(
-                        new DirSize(32 * MIB, 64 * MIB, 64 * MIB, 32 * MIB, 8 * MIB, 1024, 16_384));
+                        new DirSize(32 * MIB, 64 * MIB, 16 * MIB, 32 * MIB, 8 * MIB, 1024, 16_384));
     }
 
     @Test
@@ -101,7 +101,7 @@ class DirSizeTest {
             assertThat(share.size())
                     .isEqualTo(
                             new DirSize(
-                                    32 * MIB, 128 * MIB, 64 * MIB, GIB, 32 * MIB, 16_384, 65_536));
+                                    32 * MIB, 128 * MIB, 128 * MIB, GIB, 32 * MIB, 16_384, 65_536));
             assertThat(memory.readCache().capacityBytes()).isEqualTo(64 * MIB);
         }
     }
@@ -114,7 +114,7 @@ class DirSizeTest {
             assertThat(size(DEFAULTS, 1, limits, 8 * TIB))
                     .isEqualTo(
                             new DirSize(
-                                    32 * MIB, 128 * MIB, 64 * MIB, GIB, 32 * MIB, 1024, 16_384));
+                                    32 * MIB, 128 * MIB, 128 * MIB, GIB, 32 * MIB, 1024, 16_384));
         }
     }
 

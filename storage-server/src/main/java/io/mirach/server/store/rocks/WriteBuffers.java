@@ -8,9 +8,9 @@ import org.rocksdb.WriteBufferManager;
 
 /**
  * The memory for what one data dir has not flushed. RocksDB begins to flush at its size, but goes
- * on taking writes: on a slow disk, until each column family has three full buffers. So writers ask
- * {@link #isOverdrawn}. RocksDB's own stall would begin almost with the flush, and so slow every
- * disk. Thread-safe.
+ * on taking writes: on a slow disk, until each column family has twelve full buffers. So writers
+ * ask {@link #isOverdrawn}. RocksDB's own stall would begin almost with the flush, and so slow
+ * every disk. Thread-safe.
  */
 public final class WriteBuffers implements AutoCloseable {
     // A column family takes 1 MiB with its first write.
