@@ -322,6 +322,8 @@ final class PeerServer {
         private void append(long call, RaftGroupId group, AppendEntriesRequestProto request) {
             try {
                 RaftServer.Division division = server.getDivision(group);
+                // First: a replica that refuses entries lags too.
+                settings.guard().sent(request);
                 if (request.getEntriesCount() > 0
                         && EntryCache.of(division.getRaftStorage()).isFull()) {
                     throw new IOException(
@@ -337,7 +339,6 @@ final class PeerServer {
                             ? new BacklogRefusedException()
                             : new IOException("no disk space for entries until some is freed");
                 }
-                settings.guard().sent(request);
                 if (hasMembers(request)) {
                     ListenerTimer.end(division);
                 }
