@@ -109,7 +109,13 @@ public final class Widths {
     /** What a family is widened to: for its members' stripes, or for their number. */
     int needed(Volume root) {
         List<Volume> members = members(root);
-        int stripes = members.stream().mapToInt(Volume::stripes).max().orElse(Stripes.AUTO);
+        // A clone's owner must not move another project's image.
+        int stripes =
+                members.stream()
+                        .filter(member -> member.project().equals(root.project()))
+                        .mapToInt(Volume::stripes)
+                        .max()
+                        .orElse(Stripes.AUTO);
         return Math.max(Math.min(widest, stripes), forMembers(members.size()));
     }
 

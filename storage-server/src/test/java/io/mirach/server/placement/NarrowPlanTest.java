@@ -7,13 +7,18 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
+import io.mirach.model.Project;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
 import io.mirach.server.metadata.LayoutCommand;
 import io.mirach.server.metadata.MoveCommand;
+import io.mirach.server.metadata.ReplayOnly;
+import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.metadata.move.SlotMove;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -80,6 +85,31 @@ class NarrowPlanTest {
 
         three.setStripes(id, 1);
         assertThat(three.settle()).isZero();
+    }
+
+    @Test
+    void aCloneWidensOnlyAnImageOfItsOwnProject() {
+        NarrowCluster three = new NarrowCluster(3);
+        VolumeId image = three.createIn(1, GIB);
+        three.addClones(image, 1);
+        VolumeId clone = three.cluster.image().volumes().holderOf("c1").orElseThrow().id();
+        three.cluster.log(
+                new ReplayOnly.SetProject(
+                        "web",
+                        new Project.QuotaChange(
+                                Optional.empty(), Optional.empty(), Optional.empty())));
+        three.cluster.log(moveTo("web", clone));
+        three.setStripes(clone, 2);
+        assertThat(three.settle()).isZero();
+
+        three.cluster.log(moveTo("web", image));
+        three.settle();
+        assertThat(three.slotsByGroup(image)).hasSize(2);
+    }
+
+    private static VolumeCommand moveTo(String project, VolumeId volume) {
+        return new VolumeCommand.SetLabels(
+                volume, new VolumeLabels.Change(Optional.of(project), Map.of(), List.of()));
     }
 
     @Test

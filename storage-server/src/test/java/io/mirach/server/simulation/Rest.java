@@ -215,6 +215,13 @@ final class Rest {
                 map.placementGroups().values().stream()
                         .filter(group -> group.poolName().equals(map.poolOf(volume)))
                         .count();
+        Volume root = volume;
+        while (root.origin().isPresent()) {
+            root = map.volumes().get(root.origin().get().volume());
+        }
+        if (!root.project().equals(volume.project())) {
+            return true;
+        }
         long width = Math.min(volume.stripes(), groups);
         Collection<Integer> slots = SlotBits.counts(volume).values();
         return slots.size() >= width
