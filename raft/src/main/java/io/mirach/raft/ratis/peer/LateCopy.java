@@ -18,8 +18,8 @@ final class LateCopy {
     static final int HOLDS_IN_A_ROW = 100;
     // So many answers pass after a hold that did not pay.
     static final int PAUSE_ANSWERS = 64;
-    private static final int WORTHWHILE_ENTRIES = 3;
-    private static final int LARGE_ENTRY_BYTES = 256 << 10;
+    private static final int WORTHWHILE_ENTRIES = 6;
+    private static final int LARGE_ENTRY_BYTES = 128 << 10;
 
     private final LongSupplier lastIndex;
     private final LongSupplier commitIndex;
