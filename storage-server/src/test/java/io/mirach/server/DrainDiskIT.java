@@ -31,6 +31,7 @@ class DrainDiskIT {
         try (InProcessCluster cluster = new InProcessCluster(folder, 3, 2)) {
             cluster.startAll();
             cluster.admin().initCluster(new InitRequest(cluster.httpAddresses(), 3));
+            InProcessCluster.useWideVolumes(cluster.admin());
             cluster.awaitHealthy();
             cluster.admin().createVolume(new CreateVolumeRequest("v", 64L << 20, 1 << 20));
             AttachedVolume volume =

@@ -32,6 +32,7 @@ class FailingDiskIT {
         try (InProcessCluster cluster = new InProcessCluster(folder, 3, 2)) {
             cluster.startAll();
             cluster.admin().initCluster(new InitRequest(cluster.httpAddresses(), 3));
+            InProcessCluster.useWideVolumes(cluster.admin());
             cluster.awaitHealthy();
             cluster.admin()
                     .createVolume(

@@ -12,11 +12,15 @@ import io.mirach.admin.DiskClient;
 import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.PgView;
+import io.mirach.admin.pool.PoolClient;
+import io.mirach.admin.pool.PoolSettings;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
 import io.mirach.model.NodeDuty;
+import io.mirach.model.Pool;
 import io.mirach.model.SnapshotName;
+import io.mirach.model.Stripes;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.FileStores;
@@ -39,6 +43,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The ways out of a full cluster. Three nodes have a small disk each, and a fourth is spare. */
 class FullClusterIT {
@@ -78,6 +84,7 @@ class FullClusterIT {
             cluster.start(node);
         }
         cluster.admin().initCluster(new InitRequest(cluster.httpAddresses().subList(0, 3), 2));
+        InProcessCluster.useWideVolumes(cluster.admin());
         awaitWhole();
         client = cluster.client("gw1");
         volume = create("vm");
@@ -154,11 +161,18 @@ class FullClusterIT {
         return cluster.admin().volume("clone").parent().isEmpty();
     }
 
-    @Test
-    void aLostDiskIsRebuiltOnANewNodeAndNewDisksBringWritesBack() throws Exception {
+    /** Of a wide volume a replica moves, and of a narrow one slots do. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLostDiskIsRebuiltOnANewNodeAndNewDisksBringWritesBack(boolean isNarrow) throws Exception {
+        if (isNarrow) {
+            new PoolClient(cluster.admin())
+                    .set(Pool.DEFAULT, PoolSettings.NONE.withStripes(Stripes.AUTO));
+            volume = create("narrow");
+        }
         fill();
         cluster.stop(2);
-        disk(cluster.config(3).dataDirs().get(0)).totalBytes = 2 * DISK_BYTES;
+        disk(cluster.config(3).dataDirs().get(0)).totalBytes = (isNarrow ? 3 : 2) * DISK_BYTES;
         cluster.start(3);
         cluster.admin().addNode(new AddNodeRequest(cluster.httpAddresses().get(3), false));
         cluster.admin()

@@ -40,6 +40,7 @@ class NoFreeByteIT {
         try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
             cluster.startAll();
             cluster.admin().initCluster(new InitRequest(cluster.httpAddresses(), 3));
+            InProcessCluster.useWideVolumes(cluster.admin());
             cluster.awaitHealthy();
             cluster.admin().createVolume(new CreateVolumeRequest("v", 1 << 20, 1 << 20));
             AttachedVolume volume =

@@ -60,7 +60,7 @@ class PoolIT {
                     () -> pools.create(new CreatePoolRequest("fast", 4, groups(2))));
             refused(ErrorCode.NO_SUCH_POOL, () -> pools.one("fast"));
 
-            CreatePoolRequest fast = new CreatePoolRequest("fast", 3, groups(2));
+            CreatePoolRequest fast = new CreatePoolRequest("fast", 3, groups(2).withStripes(2));
             assertThat(pools.create(fast).ready()).isTrue();
             assertThat(pools.create(fast).placementGroups()).isEqualTo(2);
             refused(
