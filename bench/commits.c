@@ -36,5 +36,5 @@ int main(int argc, char **argv) {
         check(nbd_flush(nbd, 0));
     }
     printf("%lld\n", writes);
-    check(nbd_shutdown(nbd, 0));
+    nbd_shutdown(nbd, 0); // Some servers reset the connection.
 }
