@@ -16,7 +16,7 @@ build_tools() { # and the device that delays packets
     for setting in slow/route_localnet=1 slow/accept_local=1 slow/rp_filter=0 all/rp_filter=0; do
         echo "${setting#*=}" >"/proc/sys/net/ipv4/conf/${setting%=*}"
     done
-    ip route add default dev slow table 10
+    ip route add default dev slow table 10 src 127.0.0.1
     # So that rules can come before the local addresses.
     ip rule add pref 100 lookup local
     ip rule del pref 0
