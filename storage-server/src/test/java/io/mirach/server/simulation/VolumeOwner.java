@@ -185,7 +185,7 @@ final class VolumeOwner {
 
     private void snapshotSet(Volume volume) {
         List<String> set =
-                Stream.of(volume, world.oneOf(existing()))
+                Stream.of(volume, preferring(existing()::contains, volume))
                         .distinct()
                         .map(each -> each.name() + "@" + cluster.newName("s"))
                         .toList();
