@@ -163,6 +163,7 @@ class PermitsTest {
 
     @Test
     void aFollowerInDoubtRefuses() {
+        await(write(1));
         served.service.answerAsFollower(Replica.DIR, PG, false);
         assertThat(failure(read(EPOCH, at(0, true)))).isEqualTo(ErrorCode.NOT_READY);
         served.service.answerAsFollower(Replica.DIR, PG, true);
