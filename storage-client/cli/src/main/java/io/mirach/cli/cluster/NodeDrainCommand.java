@@ -3,6 +3,7 @@ package io.mirach.cli.cluster;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ClusterCalls;
+import io.mirach.admin.DiskClient;
 import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
@@ -92,7 +93,7 @@ final class NodeDrainCommand extends ChangeCommand {
                 progress()
                         .watch(
                                 () -> NodeCommands.find(client, node),
-                                n -> n.replicas() == 0 || n.duty() != NodeDuty.State.DRAINING,
+                                n -> n.duty() != NodeDuty.State.DRAINING || isEmpty(client, n),
                                 n -> wording(client, n),
                                 Duration.ofDays(365));
         out.println(
@@ -105,7 +106,16 @@ final class NodeDrainCommand extends ChangeCommand {
                         : "node " + node + " is no longer draining: the drain was cancelled");
     }
 
+    /** A node can be removed only once it has deleted the replicas that the map took from it. */
+    private boolean isEmpty(AdminClient client, NodeSummary now) {
+        return now.replicas() == 0
+                && new DiskClient(client).of(node).stream().allMatch(disk -> disk.replicas() == 0);
+    }
+
     private String wording(AdminClient client, NodeSummary now) {
+        if (now.replicas() == 0) {
+            return "deleting its last replicas";
+        }
         String moves =
                 client.placementGroups().stream()
                         .filter(pg -> pg.move().filter(m -> m.from().equals(node)).isPresent())

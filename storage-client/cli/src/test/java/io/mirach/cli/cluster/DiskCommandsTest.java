@@ -17,7 +17,7 @@ class DiskCommandsTest extends CliOnFakeServer {
     private static final UUID ID = new UUID(1, 1);
     private static final String DISKS = "/v1/nodes/node-3/disks";
 
-    private static DiskView disk(UUID id, DiskView.State state, boolean draining, int replicas) {
+    static DiskView disk(UUID id, DiskView.State state, boolean draining, int replicas) {
         return new DiskView(
                 "node-3",
                 Optional.of(id),

@@ -3,6 +3,7 @@ package io.mirach.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.AdviceView;
+import io.mirach.admin.DiskView;
 import io.mirach.admin.LossView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.NodeView;
@@ -82,6 +83,11 @@ class NodeCommandsTest extends CliOnFakeServer {
                 Optional.empty());
     }
 
+    private static List<DiskView> drainedDisk(int replicas) {
+        return List.of(
+                DiskCommandsTest.disk(new UUID(0, 1), DiskView.State.SERVING, false, replicas));
+    }
+
     private String body(int call) {
         return server.received().get(call).body().orElseThrow().toString();
     }
@@ -95,14 +101,16 @@ class NodeCommandsTest extends CliOnFakeServer {
         server.on("POST /v1/nodes/node-4/duty", node(NodeDuty.State.DRAINING, 0, 1))
                 .on("GET /v1/nodes", List.of(node(NodeDuty.State.DRAINING, 0, 1)))
                 .on("GET /v1/nodes", List.of(node(NodeDuty.State.DRAINING, 0, 0)))
-                .on("GET /v1/pgs", List.of(moving));
+                .on("GET /v1/pgs", List.of(moving))
+                .on("GET /v1/nodes/node-4/disks", drainedDisk(1))
+                .on("GET /v1/nodes/node-4/disks", drainedDisk(0));
         assertThat(run("node", "drain", "node-4"))
                 .isEqualTo(
                         new CliRun(
                                 0,
                                 "node node-4 is empty; remove it with 'mirach node remove"
                                         + " node-4'\n",
-                                "1 replica left: pg1 to node-2\n"));
+                                "1 replica left: pg1 to node-2\ndeleting its last replicas\n"));
         assertThat(body(0)).isEqualTo("{\"state\":\"DRAINING\",\"maintenanceMs\":null}");
     }
 
