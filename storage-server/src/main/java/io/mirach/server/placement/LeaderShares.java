@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Spreads the preferred leaders: by live bytes, and those of empty groups by number. Each replica
- * that should be able to lead gives its node an equal part of the group as its share. Pure.
+ * Spreads the preferred leaders: half by live bytes and half by number, and those of empty groups
+ * by number alone. Each replica that should be able to lead gives its node an equal part of the
+ * group as its share. Pure.
  */
 final class LeaderShares {
     // Of a node's share.
@@ -64,6 +65,13 @@ final class LeaderShares {
     static List<Step> steps(Load load) {
         LeaderShares byBytes = new LeaderShares(load);
         LeaderShares byNumber = new LeaderShares(load);
+        // A group with few bytes may be as busy as any, such as a stripe of a wide volume.
+        double meanBytes =
+                load.groups.stream()
+                        .mapToLong(group -> group.bytes)
+                        .filter(bytes -> bytes >= Load.EMPTY_BYTES)
+                        .average()
+                        .orElse(0);
         for (Load.Weighed group : load.groups) {
             if (!group.counted
                     && group.seen
@@ -76,7 +84,7 @@ final class LeaderShares {
                 continue;
             }
             if (group.bytes >= Load.EMPTY_BYTES) {
-                byBytes.add(group.seen, (double) group.bytes);
+                byBytes.add(group.seen, (double) group.bytes + meanBytes);
             } else {
                 byNumber.add(group.seen, 1);
             }

@@ -1,10 +1,13 @@
 package io.mirach.server.placement;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.mirach.model.DataDir;
 import io.mirach.model.Layout;
+import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
@@ -258,5 +261,24 @@ class RebalanceModelTest {
                 .doesNotContain(new PlacementGroupId(1))
                 .filteredOn(id -> id.value() > 4)
                 .hasSizeBetween(56, 61);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void twoLargeGroupsDoNotLeaveAllSmallOnesToOneNode(long seed) {
+        cluster = new SimulatedCluster(seed);
+        add(3, 1000);
+        cluster.form(Optional.empty());
+        cluster.fill(GIB, 0);
+        cluster.image().placementGroups().values().stream()
+                .limit(2)
+                .forEach(group -> cluster.bytesOfGroup.put(group.raftGroupId(), 9 * GIB));
+        cluster.settle();
+
+        assertThat(
+                        cluster.image().placementGroups().values().stream()
+                                .collect(groupingBy(PlacementGroup::preferredLeader, counting()))
+                                .values())
+                .containsExactlyInAnyOrder(2L, 2L, 4L);
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Rate {
     static final long PERIOD_NANOS = Duration.ofMillis(200).toNanos();
-    static final long MAX_DELAY_NANOS = Duration.ofMillis(5).toNanos();
+    static final long MAX_DELAY_NANOS = Duration.ofMillis(2).toNanos();
 
     /** So much of a pause may be made up for. */
     private static final long BURST_NANOS = Duration.ofMillis(100).toNanos();

@@ -30,7 +30,7 @@ class RateTest {
 
     @Test
     void itStaysJustBelowWhatTheClusterTakes() {
-        assertThat(run(20, 5000, mib -> mib > 1000 ? 30 : 2)).isBetween(750.0, 1000.0);
+        assertThat(run(20, 5000, mib -> mib > 1000 ? 30 : 1)).isBetween(750.0, 1000.0);
     }
 
     @Test
@@ -40,14 +40,14 @@ class RateTest {
 
     @Test
     void itYieldsToGuestsButNotBelowTheLeast() {
-        run(10, 1000, mib -> 2);
+        run(10, 1000, mib -> 1);
 
         assertThat(run(6, 1000, mib -> 20)).isBetween(63.0, 65.0);
     }
 
     @Test
     void anUnusedRateDoesNotGrow() {
-        run(60, 100, mib -> 2);
+        run(60, 100, mib -> 1);
 
         assertThat(rate.bytesPerSecond()).isLessThan(210.0 * MIB);
     }
