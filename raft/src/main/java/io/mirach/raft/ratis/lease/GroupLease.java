@@ -69,6 +69,8 @@ final class GroupLease {
     private boolean ready;
     private @Nullable Round open;
     private long confirmedSequence;
+    // The peers that made the last majority; empty if there was none yet.
+    private Set<UUID> quickest = Set.of();
 
     GroupLease(UUID self, LeaseSubject subject) {
         this.self = self;
@@ -100,6 +102,7 @@ final class GroupLease {
 
         // What an earlier term confirmed says nothing about this one.
         confirmedSequence = 0;
+        quickest = Set.of();
         leading = begun;
         readyAtNanos = olderLeasesEndNanos;
         ready = false;
@@ -151,7 +154,11 @@ final class GroupLease {
         return open;
     }
 
-    Set<UUID> peersToAsk() {
+    /** A read asks only the quickest. If one of them fails, it waits for a round that asks all. */
+    Set<UUID> peersToAsk(boolean all) {
+        if (!all && majorityConfirms(quickest)) {
+            return quickest;
+        }
         Set<UUID> peers = new HashSet<>();
         subject.configurations().forEach(peers::addAll);
         peers.remove(self);
@@ -176,7 +183,10 @@ final class GroupLease {
             return true;
         }
         round.confirmedByMajority = true;
-        confirmedSequence = Math.max(confirmedSequence, round.sequence);
+        if (round.sequence > confirmedSequence) {
+            confirmedSequence = round.sequence;
+            quickest = Set.copyOf(round.confirmed);
+        }
         return true;
     }
 

@@ -198,7 +198,7 @@ public final class LeaseKeeper implements ReadLease {
         if (!stillLeads(lease)) {
             return;
         }
-        ask(List.of(lease));
+        ask(List.of(lease), true);
         awaitOlderLeases(lease, leading);
     }
 
@@ -272,7 +272,7 @@ public final class LeaseKeeper implements ReadLease {
                         }
                     }
                     if (!wanting.isEmpty()) {
-                        ask(wanting);
+                        ask(wanting, false);
                     }
                 });
     }
@@ -305,18 +305,18 @@ public final class LeaseKeeper implements ReadLease {
             lease.expire(now);
         }
         if (!led.isEmpty()) {
-            ask(led);
+            ask(led, true);
         }
     }
 
     /** Sends each peer one message with all that concerns it. */
-    private void ask(List<GroupLease> leases) {
+    private void ask(List<GroupLease> leases, boolean ofAllPeers) {
         sequence++;
         long sent = timer.nanoTime();
         Map<UUID, List<GroupLease.Round>> rounds = new HashMap<>();
         for (GroupLease lease : leases) {
             GroupLease.Round round = lease.newRound(sequence);
-            for (UUID peer : lease.peersToAsk()) {
+            for (UUID peer : lease.peersToAsk(ofAllPeers)) {
                 if (mayAsk(peer, sent)) {
                     round.asked();
                     rounds.computeIfAbsent(peer, key -> new ArrayList<>()).add(round);

@@ -302,4 +302,21 @@ class ReadLeaseTest {
         assertThat(read).isCompletedExceptionally();
         assertThat(refusal(a.read())).isEqualTo(Reason.NO_SUCH_GROUP);
     }
+
+    @Test
+    void readsAskOneFollowerAndWaitAnIntervalAtMostIfThatFallsSilent() {
+        lead(a, 1, true);
+        pass(10);
+        cluster.questions.clear();
+        CompletableFuture<Void> first = a.read();
+        pass(4);
+        assertThat(granted(first)).isTrue();
+        assertThat(cluster.questions).hasSize(1);
+
+        cluster.questions.keySet().forEach(asked -> cluster.replica(asked).silent = true);
+        CompletableFuture<Void> read = a.read();
+        pass(LeaseCluster.INTERVAL.toMillis());
+        assertThat(granted(read)).isTrue();
+        assertThat(answers(a)).isTrue();
+    }
 }
