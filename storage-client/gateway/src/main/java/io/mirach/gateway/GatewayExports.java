@@ -25,10 +25,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What a gateway offers: the volumes that the cluster map orders it to export and, with
@@ -36,7 +35,6 @@ import org.slf4j.LoggerFactory;
  * a volume, and an order, attach. Thread-safe; never blocks.
  */
 final class GatewayExports implements ExportCatalog {
-    private static final Logger LOG = LoggerFactory.getLogger(GatewayExports.class);
 
     private static final int MAX_ENDED_TOLD = 64;
 
@@ -46,11 +44,18 @@ final class GatewayExports implements ExportCatalog {
     private final GatewayMetrics metrics;
     private final Map<VolumeId, ServedVolume> served = new ConcurrentHashMap<>();
     private final SnapshotExports snapshots;
+
+    private final Backlog backlog;
     private volatile boolean closing;
     private volatile Runnable orderServed = () -> {};
 
     GatewayExports(
-            MirachClient client, String gateway, boolean autoAttach, GatewayMetrics metrics) {
+            MirachClient client,
+            String gateway,
+            boolean autoAttach,
+            GatewayMetrics metrics,
+            Executor thread) {
+        this.backlog = new Backlog(thread);
         this.client = client;
         this.gateway = gateway;
         this.autoAttach = autoAttach;
@@ -67,10 +72,8 @@ final class GatewayExports implements ExportCatalog {
             Volume volume = image.volumes().get(access.volume());
             access.exportAt(gateway)
                     .filter(export -> isAvailable(volume))
-                    .ifPresent(
-                            export ->
-                                    served(volume)
-                                            .order(export.mode(), export.order(), orderServed));
+                    .filter(export -> served(volume).order(export.mode(), export.order()))
+                    .ifPresent(export -> attachInTurn(served(volume)));
         }
         served.forEach(
                 (id, volume) -> {
@@ -86,6 +89,14 @@ final class GatewayExports implements ExportCatalog {
                     volume.migrating(isMigrating(image.accessTo(id)));
                 });
         forgetIdle(image);
+    }
+
+    private void attachInTurn(ServedVolume volume) {
+        backlog.add(
+                () ->
+                        closing
+                                ? CompletableFuture.completedFuture(null)
+                                : volume.attachIfOrdered().thenRun(orderServed));
     }
 
     private boolean isMigrating(VolumeAccess access) {
@@ -156,8 +167,10 @@ final class GatewayExports implements ExportCatalog {
      * back.
      */
     void retryOrders() {
-        if (!closing) {
-            served.values().forEach(ServedVolume::attachIfOrdered);
+        if (!closing && backlog.isEmpty()) {
+            served.values().stream()
+                    .filter(ServedVolume::lacksAttachment)
+                    .forEach(this::attachInTurn);
             forgetIdle(client.image());
         }
     }
@@ -166,20 +179,26 @@ final class GatewayExports implements ExportCatalog {
      * Gives back what a former life of this auto-attaching gateway held when it was killed. Its
      * clients are gone with it; should one come back first, it keeps the volume attached.
      */
-    synchronized void releaseLeftovers() {
+    void releaseLeftovers() {
+        client.image().access().values().stream()
+                .flatMap(access -> access.heldBy(gateway).stream())
+                .forEach(held -> backlog.add(() -> release(held)));
+    }
+
+    private synchronized CompletableFuture<?> release(Attachment held) {
         ClusterImage image = client.image();
-        for (VolumeAccess access : image.access().values()) {
-            Volume volume = image.volumes().get(access.volume());
-            Attachment attachment = access.heldBy(gateway).orElse(null);
-            if (attachment != null && isAvailable(volume) && !isOrdered(image, volume.id())) {
-                LOG.info(
-                        "giving back {}, held since {} by a former life of this gateway",
-                        volume.name(),
-                        attachment.epoch());
-                served(volume).migrating(isMigrating(access));
-                served(volume).resumeAndRelease(attachment.mode());
-            }
+        Volume volume = image.volumes().get(held.volume());
+        VolumeAccess access = image.accessTo(held.volume());
+        if (closing
+                || !isAvailable(volume)
+                || isOrdered(image, held.volume())
+                || access.heldBy(gateway)
+                        .filter(now -> now.epoch().equals(held.epoch()))
+                        .isEmpty()) {
+            return CompletableFuture.completedFuture(null);
         }
+        served(volume).migrating(isMigrating(access));
+        return served(volume).resumeAndRelease(held);
     }
 
     @Override

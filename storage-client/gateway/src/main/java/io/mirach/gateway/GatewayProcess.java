@@ -46,6 +46,8 @@ import org.slf4j.LoggerFactory;
 final class GatewayProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GatewayProcess.class);
     private static final long DETACH_TIMEOUT_SECONDS = 15;
+    // For the clients of a former life to come back.
+    private static final long RECONNECT_SECONDS = 5;
 
     private final GatewayConfig config;
     private final String host;
@@ -94,7 +96,8 @@ final class GatewayProcess implements AutoCloseable {
         this.host = host;
         this.stateDir = stateDir;
         this.client = client;
-        this.exports = new GatewayExports(client, config.name(), config.autoAttach(), metrics);
+        this.exports =
+                new GatewayExports(client, config.name(), config.autoAttach(), metrics, announcer);
         this.loops = loops;
         this.server = new NbdServer(exports, config.limits(), loops);
         this.hosts =
@@ -181,7 +184,7 @@ final class GatewayProcess implements AutoCloseable {
         client.timeRoundTrips(metrics::roundTrip);
         client.runsAt(stateDir.place(), exports::serving);
         if (config.autoAttach()) {
-            exports.releaseLeftovers();
+            announcer.schedule(exports::releaseLeftovers, RECONNECT_SECONDS, TimeUnit.SECONDS);
         }
         client.tellPaths(hosts::paths);
         metrics.showPaths(hosts::all);

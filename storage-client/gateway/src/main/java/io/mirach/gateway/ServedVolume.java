@@ -76,14 +76,14 @@ final class ServedVolume {
     }
 
     /**
-     * {@code mirach attach}: keeps the volume attached in that mode.
+     * {@code mirach attach}: keeps the volume attached in that mode, from {@link #attachIfOrdered}
+     * on. Returns whether the order is new.
      *
      * @param number of the order: another one is one to attach again, should it have been fenced
-     * @param served runs when a new order is carried out; must not block
      */
-    synchronized void order(Attachment.Mode wanted, long number, Runnable served) {
+    synchronized boolean order(Attachment.Mode wanted, long number) {
         if (ordered && order == number) {
-            return;
+            return false;
         }
         if (attachment != null && mode != wanted) {
             end(new MirachException(ErrorCode.NOT_ATTACHED, name + " changes to " + wanted));
@@ -93,7 +93,7 @@ final class ServedVolume {
         fenced = false;
         mode = wanted;
         LOG.info("assigned to serve {} {}", name, wanted);
-        ensureAttached(mode).thenRun(served);
+        return true;
     }
 
     /**
@@ -114,11 +114,13 @@ final class ServedVolume {
                 : Optional.empty();
     }
 
-    /** Attaches what is ordered and is not attached, for instance because it was in use. */
-    synchronized void attachIfOrdered() {
-        if (ordered && !fenced && attachment == null) {
-            ensureAttached(mode);
-        }
+    /** Whether it is ordered and not attached, for instance because it was in use. */
+    synchronized boolean lacksAttachment() {
+        return ordered && !fenced && attachment == null;
+    }
+
+    synchronized CompletableFuture<?> attachIfOrdered() {
+        return ordered && !fenced ? ensureAttached(mode) : CompletableFuture.completedFuture(null);
     }
 
     /** {@code mirach detach}, or the volume is gone: ends all sessions, then detaches. */
@@ -158,11 +160,16 @@ final class ServedVolume {
     }
 
     /** Takes over the attachment of a former life, and gives it back unless a session came. */
-    synchronized void resumeAndRelease(Attachment.Mode held) {
-        if (!ordered && attachment == null) {
-            // Another mode might not go beside those of others.
-            ensureAttached(held);
+    synchronized CompletableFuture<?> resumeAndRelease(Attachment held) {
+        if (ordered || attachment != null) {
+            return CompletableFuture.completedFuture(null);
         }
+        LOG.info(
+                "giving back {}, held since {} by a former life of this gateway",
+                name,
+                held.epoch());
+        // Another mode might not go beside those of others.
+        return ensureAttached(held.mode());
     }
 
     /** What was taken from this gateway and is not offered again. */

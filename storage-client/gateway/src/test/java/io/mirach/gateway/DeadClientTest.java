@@ -43,7 +43,8 @@ class DeadClientTest {
     void start() {
         cluster.addVolume("alpha");
         cluster.addVolume("beta");
-        GatewayExports exports = new GatewayExports(cluster, "gw", true, new GatewayMetrics());
+        GatewayExports exports =
+                new GatewayExports(cluster, "gw", true, new GatewayMetrics(), Runnable::run);
         cluster.onImage(exports::follow);
         server = new NbdServer(exports, NbdLimits.DEFAULT, loops);
     }

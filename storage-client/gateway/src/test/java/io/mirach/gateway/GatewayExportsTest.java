@@ -13,6 +13,8 @@ import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.MapScope;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +29,7 @@ class GatewayExportsTest {
 
     private GatewayExports exports(boolean autoAttach) {
         GatewayExports exports =
-                new GatewayExports(cluster, "gw", autoAttach, new GatewayMetrics());
+                new GatewayExports(cluster, "gw", autoAttach, new GatewayMetrics(), Runnable::run);
         cluster.onImage(exports::follow);
         return exports;
     }
@@ -450,6 +452,33 @@ class GatewayExportsTest {
             cluster.openedSnapshot().delete();
             client.runPending();
             assertThat(client.isClosed()).isTrue();
+        }
+    }
+
+    @Test
+    void aClientsVolumeIsAttachedBeforeTheRestOfManyThatAreAssigned() {
+        int count = Backlog.AT_ONCE + 20;
+        for (int n = 0; n < count; n++) {
+            cluster.addVolume("vm" + n);
+            cluster.order("vm" + n, "gw", Mode.READ_WRITE);
+        }
+        cluster.holdAttaches();
+        Queue<Runnable> thread = new ConcurrentLinkedQueue<>();
+        GatewayExports exports =
+                new GatewayExports(cluster, "gw", true, new GatewayMetrics(), thread::add);
+        cluster.onImage(exports::follow);
+        exports.retryOrders();
+        try (SessionClient client = new SessionClient(exports)) {
+            client.go("beta");
+            cluster.releaseAttaches();
+            assertThat(cluster.events())
+                    .hasSize(Backlog.AT_ONCE + 1)
+                    .endsWith("attach beta READ_WRITE");
+
+            while (!thread.isEmpty()) {
+                thread.remove().run();
+            }
+            assertThat(cluster.events()).hasSize(count + 1).doesNotHaveDuplicates();
         }
     }
 }

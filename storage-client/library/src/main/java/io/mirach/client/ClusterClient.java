@@ -76,6 +76,9 @@ final class ClusterClient implements MirachClient {
     private final DataKeys keys = new DataKeys(this::askForKey);
     private final OpenSnapshots snapshots =
             new OpenSnapshots(keys, () -> newestImage(MapScope.TOPOLOGY), this::sessionOf);
+    private final SharedQuestion<ClusterImage> newestFollowed =
+            new SharedQuestion<>(() -> newestImage(MapScope.TOPOLOGY));
+
     private volatile boolean closed;
     private volatile Optional<String> place = Optional.empty();
     private volatile Supplier<List<GatewayRun.Served>> serving = List::of;
@@ -188,10 +191,26 @@ final class ClusterClient implements MirachClient {
 
     @Override
     public CompletableFuture<AttachedVolume> attach(VolumeId volume, Attachment.Mode mode) {
-        return newestImage(MapScope.ofIds(Set.of(volume)))
+        return newestWith(volume)
                 .thenApply(image -> existing(image, volume).name())
                 .thenCompose(name -> attachNamed(name, AttachOptions.of(mode)))
                 .thenCompose(attached -> orAgain(attached, volume, mode));
+    }
+
+    /** After a gateway's restart, each of hundreds of answers would bring the changes of all. */
+    private CompletableFuture<ClusterImage> newestWith(VolumeId volume) {
+        Supplier<CompletableFuture<ClusterImage>> alone =
+                () -> newestImage(MapScope.ofIds(Set.of(volume)));
+        if (!map.image().volumes().containsKey(volume)) {
+            return alone.get();
+        }
+        return newestFollowed
+                .ask()
+                .thenCompose(
+                        image ->
+                                image.volumes().containsKey(volume)
+                                        ? CompletableFuture.completedFuture(image)
+                                        : alone.get());
     }
 
     static Volume existing(ClusterImage image, VolumeId id) {

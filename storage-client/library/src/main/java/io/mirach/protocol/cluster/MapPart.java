@@ -3,6 +3,7 @@ package io.mirach.protocol.cluster;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeTable;
 import io.mirach.model.trust.Caller;
@@ -32,6 +33,7 @@ public record MapPart(
     private static final int MAX_WEIGHT = 2048;
     // A volume with many tags, or many users, takes as much as so many snapshots.
     private static final int VOLUME_WEIGHT = 32;
+    private static final int USER_WEIGHT = 3;
 
     public MapPart {
         volumes = List.copyOf(volumes);
@@ -74,7 +76,7 @@ public record MapPart(
             if (!Objects.equals(from.access().get(id), now.access().get(id))) {
                 oldAccess = copy(from, id, oldAccess);
                 newAccess = copy(now, id, newAccess);
-                weight += VOLUME_WEIGHT;
+                weight += weightOf(now.accessTo(id));
             }
         }
         return new MapPart(
@@ -88,6 +90,14 @@ public record MapPart(
                 volumes,
                 List.copyOf(had),
                 next);
+    }
+
+    /** What does not fit is sent anew as a whole, so a gateway's restart should fit. */
+    private static int weightOf(VolumeAccess access) {
+        int users = access.attachments().size() + access.taken().size() + access.exports().size();
+        return access.hosts().isEmpty() && access.reservations().isEmpty()
+                ? Math.min(VOLUME_WEIGHT, USER_WEIGHT * (1 + users))
+                : VOLUME_WEIGHT;
     }
 
     private static AccessTable copy(ClusterImage from, VolumeId id, AccessTable to) {
