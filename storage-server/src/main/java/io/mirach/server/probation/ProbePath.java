@@ -14,7 +14,7 @@ final class ProbePath {
 
     private static final long GONE_NANOS = Duration.ofSeconds(5).toNanos();
     private static final int ENOUGH_SMALL = 8;
-    private static final int ENOUGH_LARGE = 4;
+    static final int ENOUGH_LARGE = 4;
 
     final Network network;
     final String address;
@@ -36,6 +36,14 @@ final class ProbePath {
 
     ProbeTimes times(boolean ofLarge) {
         return ofLarge ? large : small;
+    }
+
+    /** How much longer its last large probes took than a small one, each at best: its bandwidth. */
+    OptionalLong transferNanos(int ofLast, long nowNanos) {
+        long smallNanos = small.leastNanos(ENOUGH_SMALL, nowNanos).orElse(0);
+        return large.leastNanos(ofLast, nowNanos).stream()
+                .map(nanos -> Math.max(0, nanos - smallNanos))
+                .findAny();
     }
 
     /** Returns whether a probe may be sent now. */

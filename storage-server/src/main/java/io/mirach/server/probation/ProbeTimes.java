@@ -44,11 +44,13 @@ final class ProbeTimes {
                 : OptionalLong.of(delay(all.getSum() / all.getCount()));
     }
 
-    /** The shorter delay of the last two samples: a hint that is quicker than a mean. */
-    OptionalLong lastNanos(long nowNanos) {
+    /**
+     * The shortest delay of the last samples, as far as there are so many. Load hardly changes it.
+     */
+    OptionalLong leastNanos(int ofLast, long nowNanos) {
         expire(nowNanos);
         return samples.stream()
-                .skip(Math.max(0, samples.size() - 2))
+                .skip(Math.max(0, samples.size() - ofLast))
                 .mapToLong(sample -> delay(sample.tookNanos()))
                 .min();
     }
@@ -59,6 +61,10 @@ final class ProbeTimes {
         return all.getCount() < enough
                 ? OptionalLong.empty()
                 : OptionalLong.of(delay((all.getSum() - all.getMax()) / (all.getCount() - 1)));
+    }
+
+    long count(long nowNanos) {
+        return summary(nowNanos).getCount();
     }
 
     private LongSummaryStatistics summary(long nowNanos) {

@@ -183,10 +183,11 @@ final class ProbedDir {
         boolean overdue =
                 silence.isEmpty()
                         && paths.stream().anyMatch(path -> path.isOverdue(overdueNanos, nowNanos));
-        Measure latest = times -> times.lastNanos(nowNanos);
+        Measure latest = times -> times.leastNanos(2, nowNanos);
         Measure rough = times -> times.roughNanos(nowNanos);
         Measure mean = times -> times.meanNanos(nowNanos);
         if (overdue
+                || !narrowLinks(peers, 1, nowNanos).isEmpty()
                 || !delays(peers, latest, latest, nowNanos).isEmpty()
                 || !delays(peers, rough, rough, nowNanos).isEmpty()) {
             doubtedNanos = OptionalLong.of(nowNanos);
@@ -213,6 +214,7 @@ final class ProbedDir {
         // This dir's mean leaves out its worst sample. The peers' means keep theirs, so pauses that
         // hit all nodes convict none.
         List<Delay> delays = delays(peers, mean, rough, nowNanos);
+        delays.addAll(narrowLinks(peers, ProbePath.ENOUGH_LARGE, nowNanos));
         slowSinceNanos =
                 delays.isEmpty()
                         ? OptionalLong.empty()
@@ -310,6 +312,32 @@ final class ProbedDir {
                         && Peers.isSlow((long) (own / loadFactor()), excused, SLOW_NANOS)) {
                     delays.add(new Delay(path, large, own, usual));
                 }
+            }
+        }
+        return delays;
+    }
+
+    /** On busy cores, a slow link vanishes in the peers' mean delays, but not in their shortest. */
+    private List<Delay> narrowLinks(List<ProbedDir> peers, int samples, long nowNanos) {
+        long leastNanos = Math.max(SLOW_NANOS, overloadNanos(peers, nowNanos) * 3 / 2);
+        List<Delay> delays = new ArrayList<>();
+        for (ProbePath path : paths) {
+            long own =
+                    path.times(true).count(nowNanos) < samples
+                            ? 0
+                            : path.transferNanos(samples, nowNanos).orElse(0);
+            long[] others =
+                    peers.stream()
+                            .flatMapToLong(
+                                    peer ->
+                                            peer
+                                                    .path(path.network)
+                                                    .transferNanos(ProbePath.ENOUGH_LARGE, nowNanos)
+                                                    .stream())
+                            .toArray();
+            long usual = Peers.upperMedian(Arrays.stream(others));
+            if (others.length > 0 && Peers.isSlow((long) (own / loadFactor()), usual, leastNanos)) {
+                delays.add(new Delay(path, true, own, usual));
             }
         }
         return delays;

@@ -7,14 +7,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
@@ -26,6 +29,8 @@ final class Prober {
     private static final long QUICK_ROUND_MS = 250;
     // Odd, so that large probes alternate between the networks too.
     private static final int LARGE_EVERY = 15;
+    private static final int BUSY_LARGE_EVERY = 3;
+    private static final long BUSY_BYTES_PER_SECOND = 256 << 10;
     private static final int QUICK_LARGE_EVERY = 4;
     // With which a doubted dir is compared.
     private static final int WITNESSES = 2;
@@ -128,7 +133,15 @@ final class Prober {
             long pauseMs = random.nextLong(ROUND_MS * 3 / 4, ROUND_MS * 5 / 4);
             roundNanos = now + Duration.ofMillis(pauseMs).toNanos();
             Network network = ++rounds % 2 == 0 ? Network.CLIENT : Network.REPLICATION;
-            dirs.values().forEach(dir -> begin(dir, network, rounds % LARGE_EVERY == 0, probes));
+            Set<String> nodes = new HashSet<>();
+            for (ProbedDir dir : dirs.values()) {
+                // Under load a slow link is felt, and has to be found soon. A node's dirs share it.
+                boolean busy =
+                        nodes.add(dir.target.node())
+                                && dir.bytesPerSecond() + ownBytesPerSecond.getAsLong()
+                                        >= BUSY_BYTES_PER_SECOND;
+                begin(dir, network, rounds % (busy ? BUSY_LARGE_EVERY : LARGE_EVERY) == 0, probes);
+            }
         }
         return watched.isEmpty()
                 ? Duration.ofNanos(roundNanos - now).toMillis() + 1
@@ -142,7 +155,13 @@ final class Prober {
     }
 
     private List<ProbedDir> doubtedAndWitnesses(long now) {
-        List<ProbedDir> doubted = dirs.values().stream().filter(dir -> dir.isDoubted(now)).toList();
+        Set<String> nodes =
+                dirs.values().stream()
+                        .filter(dir -> dir.isDoubted(now))
+                        .map(dir -> dir.target.node())
+                        .collect(Collectors.toSet());
+        List<ProbedDir> doubted =
+                dirs.values().stream().filter(dir -> nodes.contains(dir.target.node())).toList();
         List<ProbedDir> watched = new ArrayList<>(doubted);
         if (!doubted.isEmpty()) {
             peersOf(doubted.get(0)).stream()

@@ -108,6 +108,17 @@ class ProberTest {
     }
 
     @Test
+    void aLinkOfAHundredMegabitsIsFoundSoonAmongBusyCores() {
+        cluster.nodes.forEach(node -> node.bytesPerSecond = 5 << 20);
+        cluster.wire =
+                (from, to, network, bytes) ->
+                        cluster.random.nextExponential() * 5
+                                + (from == 0 || to == 0 ? 2 * 8 * bytes / 1e5 : 0);
+
+        assertConvictedWithin(15, Cause.SLOW_ANSWERS);
+    }
+
+    @Test
     void aLinkThatLosesAFifthOfTheProbesPacketsIsFound() {
         fault((from, to, network, bytes) -> cluster.random.nextInt(5) == 0 ? 200 : QUICK_MS);
         assertConvictedWithin(20, Cause.SLOW_ANSWERS);
