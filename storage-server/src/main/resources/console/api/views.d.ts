@@ -226,6 +226,12 @@ export type Explanation = {
   reads: TimeSpent;
   hints: string[];
   missing: string[];
+  slowRequests: ExplanationSlow[];
+};
+export type ExplanationSlow = {
+  gateway: string;
+  request: SlowRequest;
+  waited: string;
 };
 export type FoundEvents = {
   events: ClusterEvent[];
@@ -671,6 +677,22 @@ export type SlotMoves = {
 };
 export type SlotMovesReason = "POOL_CHANGE" | "REBALANCE" | "RETIREMENT";
 export type SlotMovesStage = "COPYING" | "SWITCHING" | "CLEANING" | "DIFFERS";
+export type SlowRequest = {
+  volumeId: number;
+  operation: string;
+  bytes: number;
+  endedAtMs: number;
+  tookMs: number;
+  queuedMs: number;
+  visits: SlowRequestVisit[];
+  others: number;
+};
+export type SlowRequestVisit = {
+  node: string;
+  outcome: string;
+  tries: number;
+  ms: number;
+};
 export type SnapshotScheduleRule = {
   everyMs: number;
   keepMs: number;

@@ -160,10 +160,12 @@ public interface RaftHost extends AutoCloseable {
     void shortenLogs();
 
     /**
-     * Has a replica here lead only if no other can: when it misses a leader, it gives the others
-     * the longest election timeout before it asks for votes. Not stored. Never blocks.
+     * Has a replica here lead only if no other can: when it misses a leader, it gives the others a
+     * head start before it asks for votes. Not stored. Never blocks.
+     *
+     * @param headStart zero for none
      */
-    void standLast(UUID groupId, boolean last);
+    void standLast(UUID groupId, Duration headStart);
 
     /**
      * While allowed, keeps the file {@code counters} beside the storage dir, by which peers can

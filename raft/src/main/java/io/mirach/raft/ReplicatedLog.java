@@ -119,12 +119,6 @@ public interface ReplicatedLog<R> {
     CompletableFuture<Void> transferLeadership(UUID peer);
 
     /**
-     * On the leader: spaces entries to a rate during the next few seconds, but by at most a second.
-     * A rate of 0 ends that. Never blocks.
-     */
-    void throttle(long bytesPerSecond);
-
-    /**
      * On the leader: a client has waited too long. If a {@link CopyControl#slowWrites copy} slows
      * the group, that ends for a while. Never blocks.
      */

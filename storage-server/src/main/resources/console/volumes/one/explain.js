@@ -1,12 +1,13 @@
 import { v1 } from "../../api/http.js";
 import { usePoll } from "../../api/poll.js";
 import { may } from "../../api/session.js";
-import { iops, latency, percent } from "../../text/units.js";
+import { iops, latency, percent, size, timeOfDay } from "../../text/units.js";
 import { dotted, someOf, worded } from "../../text/words.js";
 import { div, h3, header, span } from "../../ui/elements.js";
 import { card, note, quiet } from "../../ui/layout.js";
 import { chip, widthOf } from "../../ui/marks.js";
 import { loaded } from "../../ui/problems.js";
+import { grid } from "../../ui/table.js";
 
 /** @import { Polled } from "../../api/poll.js" */
 /** @import { Explanation, TimeSpent } from "../../api/views.js" */
@@ -32,7 +33,7 @@ export function ExplainCard({ name }) {
   return card(
     "Latency breakdown",
     note("Last 10 s, in the nodes"),
-    loaded(explanation, ({ writes, reads, hints, missing }) => [
+    loaded(explanation, ({ writes, reads, hints, missing, slowRequests }) => [
       writes.perSecond > 0 && waterfall("A write", writes, stagesOf(writes), true),
       reads.perSecond > 0 && waterfall("A read", reads, readersOf(reads), false),
       writes.perSecond || reads.perSecond
@@ -45,9 +46,23 @@ export function ExplainCard({ name }) {
         may("OBSERVE") &&
         note("“mirach explain” adds the stages of the gateway and the network."),
       missing.length > 0 && note(`Without the part of ${someOf(missing)}, which did not answer.`),
+      slowRequests.length > 0 && slowList(slowRequests),
     ]),
   );
 }
+
+/** @type {(requests: Explanation["slowRequests"]) => Leaf} */
+const slowList = (requests) =>
+  div(
+    h3("Requests that took over a second"),
+    grid(requests, ({ gateway, request }) => `${gateway} ${request.endedAtMs}`, [
+      { title: "Ended", cell: ({ request }) => timeOfDay(request.endedAtMs) },
+      { title: "Request", cell: ({ request }) => `${request.operation} of ${size(request.bytes)}` },
+      { title: "Gateway", cell: ({ gateway }) => gateway, look: "wide" },
+      { title: "Took", cell: ({ request }) => latency(request.tookMs) },
+      { title: "Where it waited", cell: ({ waited }) => waited },
+    ]),
+  );
 
 /** @typedef {{title: string, about: string, places: TimeSpent["places"]}} Step */
 

@@ -12,18 +12,10 @@ final class Brake {
 
     private static final long RESTS_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final long maxPauseNanos;
     private long bytesPerSecond; // 0 while it is released.
     private long untilNanos;
     private long nextNanos;
     private OptionalLong letGoNanos = OptionalLong.empty();
-
-    /**
-     * @param maxPauseNanos between two entries, however large they are
-     */
-    Brake(long maxPauseNanos) {
-        this.maxPauseNanos = maxPauseNanos;
-    }
 
     /** A rate of 0 releases it. Returns false while it rests after {@link #letGo}. */
     boolean pull(long rate, long nowNanos) {
@@ -50,19 +42,10 @@ final class Brake {
         return bytesPerSecond > 0;
     }
 
-    /** What an entry may have, so that the longest pause keeps to the rate. */
-    long maxEntryBytes() {
-        return isPulled() ? (long) (maxPauseNanos / 1e9 * bytesPerSecond) : Long.MAX_VALUE;
-    }
-
     /** An entry goes. */
     void passed(int bytes, long nowNanos) {
         if (isPulled()) {
-            nextNanos =
-                    nowNanos
-                            + Math.min(
-                                    maxPauseNanos,
-                                    TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond);
+            nextNanos = nowNanos + TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond;
         }
     }
 

@@ -51,7 +51,7 @@ record Failover(RatisGroup<?> group, LeaseTimer timer, RaftHostConfig config) {
     }
 
     private boolean takesTurn() {
-        return group.votingRight().standsEarly()
+        return group.votingRight().standsEarly(timer.nanoTime())
                 && !group.stateMachine().isMixed()
                 && group.votingRight().turns().take(timer.nanoTime());
     }

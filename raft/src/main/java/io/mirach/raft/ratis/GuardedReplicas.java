@@ -72,9 +72,16 @@ record GuardedReplicas(
 
     @Override
     public boolean holdsBack(UUID groupId) {
-        long headStartNanos = config.electionTimeoutMax().toNanos();
+
         return groups.find(groupId)
-                .filter(group -> group.votingRight().holdsBack(timer.nanoTime(), headStartNanos))
+                .filter(group -> group.votingRight().holdsBack(timer.nanoTime()))
+                .isPresent();
+    }
+
+    @Override
+    public boolean isCandidate(UUID groupId) {
+        return groups.find(groupId)
+                .filter(group -> group.view().division().getInfo().isCandidate())
                 .isPresent();
     }
 

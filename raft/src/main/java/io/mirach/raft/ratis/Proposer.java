@@ -16,7 +16,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -86,8 +85,7 @@ final class Proposer<R> {
     // All below is guarded by lock.
     private final ArrayDeque<Waiting<R>> queue = new ArrayDeque<>();
     private final Set<EntryBatch<R>> inFlight = new HashSet<>();
-    private final Brake forCopies = new Brake(Long.MAX_VALUE);
-    private final Brake forSpace = new Brake(TimeUnit.SECONDS.toNanos(1));
+    private final Brake brake = new Brake();
     private final Budget.Account account;
     private long queuedBytes;
     private long election;
@@ -288,19 +286,18 @@ final class Proposer<R> {
             if (gate == Gate.OPEN && !queue.isEmpty() && mayGo()) {
                 round.goes(inFlight.isEmpty());
                 int bytes = EntryFormat.HEADER_BYTES;
-                long maxBytes = Math.min(limits.maxEntryBytes(), forSpace.maxEntryBytes());
+
                 for (Waiting<R> next = queue.peek(); next != null; next = queue.peek()) {
                     bytes += EntryFormat.encodedBytes(next.bytes);
-                    if (bytes > maxBytes && !taken.isEmpty()) {
+                    if (bytes > limits.maxEntryBytes() && !taken.isEmpty()) {
                         break;
                     }
                     queuedBytes -= next.bytes + QUEUE_OVERHEAD_BYTES;
                     taken.add(queue.poll());
                 }
-                if (isBraked()) {
+                if (brake.isPulled()) {
                     int passed = taken.stream().mapToInt(Waiting::bytes).sum();
-                    forCopies.passed(passed, worker.nanoTime());
-                    forSpace.passed(passed, worker.nanoTime());
+                    brake.passed(passed, worker.nanoTime());
                 }
             }
             if (taken.isEmpty()) {
@@ -315,7 +312,7 @@ final class Proposer<R> {
      * round. Guarded by lock.
      */
     private boolean mayGo() {
-        if (isBraked() && brakes()) {
+        if (brake.isPulled() && brakes()) {
             return false;
         }
         if (inFlight.isEmpty()) {
@@ -329,32 +326,20 @@ final class Proposer<R> {
     /** See {@link io.mirach.raft.CopyControl#slowWrites}. */
     boolean slow(long bytesPerSecond) {
         synchronized (lock) {
-            return forCopies.pull(bytesPerSecond, worker.nanoTime());
+            return brake.pull(bytesPerSecond, worker.nanoTime());
         }
     }
 
     /** See {@link io.mirach.raft.ReplicatedLog#hurry}. */
     void hurry() {
         synchronized (lock) {
-            forCopies.letGo(worker.nanoTime());
+            brake.letGo(worker.nanoTime());
         }
-    }
-
-    /** See {@link io.mirach.raft.ReplicatedLog#throttle}. */
-    void throttle(long bytesPerSecond) {
-        synchronized (lock) {
-            forSpace.pull(bytesPerSecond, worker.nanoTime());
-        }
-    }
-
-    private boolean isBraked() {
-        return forCopies.isPulled() || forSpace.isPulled();
     }
 
     /** If so, the worker will look again when the time is up. Guarded by lock. */
     private boolean brakes() {
-        long now = worker.nanoTime();
-        long leftNanos = Math.max(forCopies.leftNanos(now), forSpace.leftNanos(now));
+        long leftNanos = brake.leftNanos(worker.nanoTime());
         if (leftNanos > 0 && !isBrakeTimed) {
             isBrakeTimed = true;
             // Never rejected: the gate is closed before the worker.

@@ -167,11 +167,6 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
     }
 
     @Override
-    public void throttle(long bytesPerSecond) {
-        proposer.throttle(bytesPerSecond);
-    }
-
-    @Override
     public void hurry() {
         proposer.hurry();
     }

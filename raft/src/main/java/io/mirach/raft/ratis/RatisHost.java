@@ -333,8 +333,8 @@ public final class RatisHost implements RaftHost {
     }
 
     @Override
-    public void standLast(UUID groupId, boolean last) {
-        groups.find(groupId).ifPresent(group -> group.votingRight().standLast(last));
+    public void standLast(UUID groupId, Duration headStart) {
+        groups.find(groupId).ifPresent(group -> group.votingRight().standLast(headStart));
     }
 
     @Override

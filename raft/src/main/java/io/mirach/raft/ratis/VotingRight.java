@@ -1,6 +1,7 @@
 package io.mirach.raft.ratis;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -35,7 +36,7 @@ final class VotingRight {
     private volatile long bornAt = -1;
     private volatile boolean excluded;
     private volatile OptionalLong yieldsUntilNanos = OptionalLong.empty();
-    private volatile boolean standsLast;
+    private volatile long headStartNanos;
     // When it first wanted votes after it had heard a leader, if it stands last.
     private volatile OptionalLong leaderlessNanos = OptionalLong.empty();
     // What Ratis was told last. Written by the propose thread.
@@ -65,18 +66,18 @@ final class VotingRight {
     }
 
     /** See {@link io.mirach.raft.RaftHost#standLast}. */
-    void standLast(boolean last) {
-        standsLast = last;
+    void standLast(Duration headStart) {
+        headStartNanos = headStart.toNanos();
     }
 
     /** This replica misses a leader; returns whether it still leaves the election to the others. */
-    boolean holdsBack(long nowNanos, long forNanos) {
-        if (!standsLast) {
+    boolean holdsBack(long nowNanos) {
+        if (headStartNanos == 0) {
             return false;
         }
         long since = leaderlessNanos.orElse(nowNanos);
         leaderlessNanos = OptionalLong.of(since);
-        return nowNanos - since < forNanos;
+        return nowNanos - since < headStartNanos;
     }
 
     /** A leader was heard. */
@@ -126,8 +127,8 @@ final class VotingRight {
     }
 
     /** Whether it may stand before its election timeout, in a {@link Failover}. */
-    boolean standsEarly() {
-        return stands() && !paused && !standsLast;
+    boolean standsEarly(long nowNanos) {
+        return stands() && !paused && !holdsBack(nowNanos);
     }
 
     ElectionTurns turns() {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class BrakeTest {
-    private final Brake brake = new Brake(Long.MAX_VALUE);
+    private final Brake brake = new Brake();
 
     @Test
     void oneThatHasLetGoRestsForAMinute() {

@@ -98,7 +98,9 @@ class ChosenLeaderIT {
             Node absent = cluster.nodes.get(0);
             absent.stop();
             UUID group = createOnAllBut(absent, cluster).groupId();
-            cluster.nodes.subList(1, 3).forEach(node -> node.host.standLast(group, true));
+            cluster.nodes
+                    .subList(1, 3)
+                    .forEach(node -> node.host.standLast(group, Duration.ofSeconds(2)));
 
             assertThat(cluster.leader(group)).isNotSameAs(absent);
         }

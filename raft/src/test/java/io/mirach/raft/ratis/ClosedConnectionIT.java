@@ -26,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.impl.EarlyElection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,7 @@ class ClosedConnectionIT {
 
     private final Map<Link, Channel> accepted = new ConcurrentHashMap<>();
     private final Set<Link> broken = ConcurrentHashMap.newKeySet();
+    private final Set<Link> silent = ConcurrentHashMap.newKeySet();
     @TempDir Path directory;
     private Duration lease = Duration.ofMillis(300);
     private TestCluster cluster;
@@ -109,10 +111,33 @@ class ClosedConnectionIT {
     }
 
     @Test
+    void aCandidateThatWaitsForASilentLeaderStillGivesItsVote() throws Exception {
+        form(3);
+        for (Node follower : List.of(second, third)) {
+            follower.host.standLast(group, NEVER);
+            silent.add(new Link(follower.id, leader.id));
+            Optional.ofNullable(accepted.get(new Link(follower.id, leader.id)))
+                    .ifPresent(open -> open.config().setAutoRead(false));
+        }
+        cut(leader, second);
+        cluster.write(group, "missed");
+        cut(leader, third);
+        for (Node follower : List.of(second, third)) {
+            EarlyElection.forgetLeader(
+                    follower.replica(group), RaftPeerId.valueOf(leader.id.toString()));
+            follower.host.standLast(group, Duration.ZERO);
+        }
+        EarlyElection.stand(second.replica(group), () -> true);
+        EarlyElection.stand(third.replica(group), () -> true);
+
+        await().atMost(PATIENCE).until(() -> third.log(group).leads());
+    }
+
+    @Test
     void theSuccessorOfALeaderThatIsCutOffWaitsForItsLease() throws Exception {
         lease = NEVER;
         form(3);
-        third.host.standLast(group, true);
+        third.host.standLast(group, NEVER);
         leader.leaseAnswers = false;
         for (Node follower : List.of(second, third)) {
             cut(follower, leader);
@@ -128,7 +153,7 @@ class ClosedConnectionIT {
     @Test
     void aMixedReplicaAndOneThatStandsLastDoNotStand() throws Exception {
         form(3);
-        third.host.standLast(group, true);
+        third.host.standLast(group, NEVER);
         await().atMost(PATIENCE)
                 .ignoreException(IOException.class)
                 .untilAsserted(
@@ -144,7 +169,7 @@ class ClosedConnectionIT {
     @Test
     void aLearnerDoesNotStand() throws Exception {
         form(3);
-        second.host.standLast(group, true);
+        second.host.standLast(group, NEVER);
         List<Node> voters = List.of(leader, second);
         LogPosition without =
                 get(leader.log(group).changeMembers(ids(cluster.nodes), peers(voters), List.of()));
@@ -231,6 +256,7 @@ class ClosedConnectionIT {
                     public boolean admits(Channel channel, UUID peer) {
                         Link link = new Link(peer, config.peerId());
                         accepted.put(link, channel);
+                        channel.config().setAutoRead(!silent.contains(link));
                         return !broken.contains(link);
                     }
                 };

@@ -115,7 +115,7 @@ class EntryRoundsTest {
         keepUnderWay(32);
         for (int i = 0; i < 500; i++) {
             Proposer<Integer> group = groups.get(random.nextInt(GROUPS));
-            group.throttle(random.nextInt(4) == 0 ? 1000 : 1 << 30);
+            group.slow(random.nextInt(4) == 0 ? 1000 : 1 << 30);
             group.notLeader(1);
             group.hold(1);
             time.advance(Duration.ofNanos(random.nextLong(4 * MS)));

@@ -123,38 +123,6 @@ class ProposerTest {
     }
 
     @Test
-    void throttledEntriesWaitAtMostASecondAndItsEndLeavesTheBrakeOfACopy() {
-        open(1);
-        proposer.throttle(10);
-        propose(100, true);
-        apply(appended.get(0), 0);
-        propose(100, true);
-        time.advance(Duration.ofMillis(999));
-        assertThat(appended).hasSize(1);
-        time.advance(Duration.ofMillis(2));
-        apply(appended.get(1), 1);
-
-        proposer.slow(50);
-        proposer.throttle(0);
-        propose(100, true);
-        apply(appended.get(2), 2);
-        propose(100, true);
-        assertThat(appended).hasSize(3);
-    }
-
-    @Test
-    void aThrottledEntryTakesWhatTheRateAllowsInASecond() {
-        open(1);
-        proposer.throttle(60);
-        propose(60, true);
-        propose(30);
-        propose(30);
-        apply(appended.get(0), 0);
-        time.advance(Duration.ofMillis(1001));
-        assertThat(appended).map(EntryBatch::commands).containsExactly(1, 1);
-    }
-
-    @Test
     void groupGetsOnlyItsMinimumWhileOthersHoldTheNodesBudget() {
         open(1);
         Budget.Account other = budget.open();

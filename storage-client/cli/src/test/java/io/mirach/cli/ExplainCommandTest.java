@@ -8,6 +8,7 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.VolumeView;
 import io.mirach.command.ExitCode;
+import io.mirach.load.ExplanationView;
 import io.mirach.model.IoLimits;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.Pool;
@@ -15,6 +16,7 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.Json;
+import io.mirach.protocol.cluster.SlowRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class ExplainCommandTest extends CliOnFakeServer {
     private static final String METRICS = "GET /metrics";
+    private static final String EXPLAIN = "GET /v1/volumes/vm1/explain";
     private static final String NOTHING_YET = stages(0, 0, 0, 0, 0);
 
     @BeforeEach
@@ -48,6 +51,8 @@ class ExplainCommandTest extends CliOnFakeServer {
                                 0,
                                 3)));
         server.on("GET /v1/volumes/vm1", volume(IoLimits.NONE));
+        // As release 0.6.0 answers, without slow requests.
+        server.raw(EXPLAIN, 200, "{}");
         server.on("GET /v1/gateways", List.of());
     }
 
@@ -281,5 +286,20 @@ class ExplainCommandTest extends CliOnFakeServer {
         assertThat(said.at("/writes/places/0/node").asText()).isEqualTo("n1");
         assertThat(said.at("/writes/meanMs").asDouble()).isEqualTo(8);
         assertThat(said.at("/reads/places")).isEmpty();
+    }
+
+    @Test
+    void slowRequestsAreListedAlsoWithoutTraffic() {
+        explained(NOTHING_YET);
+        SlowRequest request = new SlowRequest(1, "write", 4096, 0, 1_700, 0, List.of(), 0);
+        server.on(
+                EXPLAIN,
+                Map.of(
+                        "slowRequests",
+                        List.of(new ExplanationView.Slow("gw1", request, "1.70 s at n1 (OK)"))));
+        explained(NOTHING_YET); // Takes the answer without any.
+
+        assertThat(explained(NOTHING_YET))
+                .containsPattern("write of 4 KiB .* gw1 +1.70 s +1.70 s at n1");
     }
 }

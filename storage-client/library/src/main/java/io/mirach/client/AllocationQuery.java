@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Asks each placement group that holds a part of a range once, for the whole range, and merges the
- * answers. Thread-safe.
+ * answers. For one request; thread-safe.
  */
 final class AllocationQuery {
     // Ends a query that has to be planned anew. No node answers it.
@@ -37,8 +37,10 @@ final class AllocationQuery {
     private final VolumeCalls calls;
     private final VolumeLife life;
     private final ByteBufAllocator allocator;
+    private final Journey journey;
 
-    AllocationQuery(VolumeCalls calls, ByteBufAllocator allocator) {
+    AllocationQuery(VolumeCalls calls, ByteBufAllocator allocator, Journey journey) {
+        this.journey = journey;
         this.calls = calls;
         this.life = calls.life();
         this.allocator = allocator;
@@ -126,7 +128,8 @@ final class AllocationQuery {
                                 answers.add(
                                         calls.call(
                                                         new PendingQuery(
-                                                                group, slotBits, range, runs, base))
+                                                                group, slotBits, range, runs, base),
+                                                        journey)
                                                 .thenApply(BlockStatusReplyCodec::decode)));
         return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
                 .thenApply(

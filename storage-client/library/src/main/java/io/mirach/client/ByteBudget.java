@@ -13,7 +13,7 @@ final class ByteBudget {
 
     private final long limitBytes;
     private final Deque<Waiter> waiters = new ArrayDeque<>();
-    private long usedBytes;
+    private volatile long usedBytes;
     private boolean draining;
 
     ByteBudget(long limitBytes) {
@@ -63,7 +63,7 @@ final class ByteBudget {
         return waiters.remove().granted();
     }
 
-    synchronized long usedBytes() {
+    long usedBytes() {
         return usedBytes;
     }
 }

@@ -30,6 +30,7 @@ final class ReadParts {
     private final VolumeLife life;
     private final HeldPermits permits;
     private final OwnWrites ownWrites;
+    private final ByteBudget budget;
     private final ByteBufAllocator allocator;
 
     ReadParts(VolumeCalls calls, SessionState state, ByteBufAllocator allocator) {
@@ -37,11 +38,12 @@ final class ReadParts {
         this.life = calls.life();
         this.permits = state.permits;
         this.ownWrites = state.ownWrites;
+        this.budget = state.budget;
         this.allocator = allocator;
     }
 
     /** Exactly the part's bytes; the caller owns the buffer, which may be read-only. */
-    CompletableFuture<ByteBuf> read(Part part) {
+    CompletableFuture<ByteBuf> read(Part part, Journey journey) {
         PendingRead read = new PendingRead(part);
         PlacementGroupId id = read.placementGroup();
         HeldPermits.InGroup group = permits.in(id);
@@ -52,14 +54,14 @@ final class ReadParts {
                                 position -> read.encode(id, Optional.of(position)))
                         : Optional.empty();
         if (nearby.isEmpty()) {
-            return calls.call(read);
+            return calls.call(read, journey);
         }
         return nearby.get()
                 .thenApply(read::decodeUnlessOvertaken)
                 .exceptionallyCompose(
                         failure -> {
                             group.failedNearby(failure);
-                            return calls.call(read);
+                            return calls.call(read, journey);
                         });
     }
 
@@ -78,6 +80,11 @@ final class ReadParts {
         @Override
         public Opcode opcode() {
             return Opcode.READ;
+        }
+
+        @Override
+        public long backlogBytes() {
+            return budget.usedBytes();
         }
 
         @Override

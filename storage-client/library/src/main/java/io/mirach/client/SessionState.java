@@ -65,12 +65,12 @@ final class SessionState {
     }
 
     <T> Operation<T> begin(long queuedBytes, boolean isWrite) {
-        return new Operation<>(1, queuedBytes, isWrite, Scheduler.nanoTime());
+        return new Operation<>(1, queuedBytes, isWrite, Scheduler.nanoTime(), new Journey());
     }
 
     /** A write that is a step of a request, which is counted already. */
-    <T> Operation<T> beginStep(long dueNanos) {
-        return new Operation<>(0, 0, true, dueNanos);
+    <T> Operation<T> beginStep(long dueNanos, Journey journey) {
+        return new Operation<>(0, 0, true, dueNanos, journey);
     }
 
     boolean isOverfull() {
@@ -84,13 +84,20 @@ final class SessionState {
     final class Operation<T> {
         final CompletableFuture<T> result = new CompletableFuture<>();
         private final AtomicBoolean told = new AtomicBoolean();
-        final long begunNanos;
+        final Journey journey;
+        private final long begunNanos;
         final long queuedBytes;
         private final int requestCount;
         private final Generation generation = allInFlight.begin();
         private final Optional<Generation> writeGeneration;
 
-        private Operation(int requestCount, long queuedBytes, boolean isWrite, long begunNanos) {
+        private Operation(
+                int requestCount,
+                long queuedBytes,
+                boolean isWrite,
+                long begunNanos,
+                Journey journey) {
+            this.journey = journey;
             this.requestCount = requestCount;
             this.begunNanos = begunNanos;
             this.queuedBytes = queuedBytes;
@@ -98,6 +105,13 @@ final class SessionState {
             requests.addAndGet(requestCount);
             bytesQueued.addAndGet(queuedBytes);
             operations.add(this);
+        }
+
+        /** It has passed the volume's limits. Returns how many nanoseconds that took. */
+        long start() {
+            long now = Scheduler.nanoTime();
+            journey.begin(now);
+            return now - begunNanos;
         }
 
         /** False if the caller was told something else before; then it does not get the value. */

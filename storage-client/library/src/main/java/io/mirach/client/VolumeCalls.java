@@ -111,22 +111,33 @@ final class VolumeCalls {
     }
 
     /** As {@link LeaderRouter#call}, without a deadline: until the attachment ends. */
-    CompletableFuture<ByteBuf> call(Request request) {
+    CompletableFuture<ByteBuf> call(Request request, Journey journey) {
         CompletableFuture<ByteBuf> result = new CompletableFuture<>();
-        new Trial(request, result).attempt();
+        new Trial(request, journey.new Leg(), result).attempt();
         return result;
+    }
+
+    /** Nothing of a request is on its way any more. */
+    void ended(Journey journey, String operation, long bytes) {
+        if (journey.isSlow()) {
+            routing.wasSlow(
+                    life.name(),
+                    journey.explain(life.volume().id(), operation, bytes, map.image()));
+        }
     }
 
     /** A request over all its tries. It leaves a group's router when its slot has moved. */
     private final class Trial implements RoutedRequest {
         private final Request request;
+        private final Journey.Leg leg;
         private final CompletableFuture<ByteBuf> result;
         private Volume volumeUsed;
         private PlacementGroupId group;
         private int rounds;
         private int damaged;
 
-        Trial(Request request, CompletableFuture<ByteBuf> result) {
+        Trial(Request request, Journey.Leg leg, CompletableFuture<ByteBuf> result) {
+            this.leg = leg;
             this.request = request;
             this.result = result;
         }
@@ -158,6 +169,16 @@ final class VolumeCalls {
         @Override
         public void leftUnsettled() {
             request.leftUnsettled();
+        }
+
+        @Override
+        public void tried(String address, long sentNanos, Throwable failure) {
+            leg.tried(address, sentNanos, failure);
+        }
+
+        @Override
+        public long backlogBytes() {
+            return request.backlogBytes();
         }
 
         @Override

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -37,8 +38,7 @@ class VolumeSession implements VolumeIo {
     private final ExtentMapper mapper;
     private final WriteParts writes;
     private final ReadParts reads;
-    private final AllocationQuery allocations;
-    private final Zeroing zeroing;
+
     private final ByteBufAllocator allocator;
     private final VolumeCalls calls;
     private final SessionState state;
@@ -64,9 +64,9 @@ class VolumeSession implements VolumeIo {
         this.mapper = new ExtentMapper(life.volume().extentBytes());
         this.writes = new WriteParts(calls, state, allocator);
         this.reads = new ReadParts(calls, state, allocator);
-        this.allocations = new AllocationQuery(calls, allocator);
+
         this.allocator = allocator;
-        this.zeroing = new Zeroing(mapper, writes, allocations, state.budget);
+
         this.readLimits = state.throttle.reads(calls.requester());
         this.writeLimits = state.throttle.writes(calls.requester());
     }
@@ -128,17 +128,20 @@ class VolumeSession implements VolumeIo {
                         Part::lengthBytes,
                         state.budget,
                         (part, index) ->
-                                reads.read(part).thenAccept(bytes -> parts.set(index, bytes)));
-        readLimits.pass(lengthBytes, () -> startRead(operation, run, parts));
+                                reads.read(part, operation.journey)
+                                        .thenAccept(bytes -> parts.set(index, bytes)));
+        readLimits.pass(lengthBytes, () -> startRead(operation, lengthBytes, run, parts));
         return operation.result;
     }
 
-    private void startRead(Operation<ByteBuf> operation, PartRun run, ReadResult parts) {
+    private void startRead(
+            Operation<ByteBuf> operation, int lengthBytes, PartRun run, ReadResult parts) {
         limitTime(operation, () -> {});
-        state.waits.read(Scheduler.nanoTime() - operation.begunNanos);
+        state.waits.read(operation.start());
         run.start()
                 .whenComplete(
                         (ok, failure) -> {
+                            calls.ended(operation.journey, "read", lengthBytes);
                             operation.settle();
                             if (failure != null) {
                                 parts.release();
@@ -197,11 +200,18 @@ class VolumeSession implements VolumeIo {
                         (part, index) -> {
                             int from = start + (int) (part.offsetBytes() - offsetBytes);
                             ByteBuf bytes = data.retainedSlice(from, part.lengthBytes());
-                            return writes.write(part, bytes, false);
+                            return writes.write(part, bytes, false, operation.journey);
                         });
         writeLimits.pass(
                 lengthBytes,
-                () -> startChange(operation, offsetBytes, endBytes, run::start, data::release));
+                () ->
+                        startChange(
+                                operation,
+                                "write",
+                                offsetBytes,
+                                endBytes,
+                                run::start,
+                                data::release));
         return operation.result;
     }
 
@@ -216,7 +226,7 @@ class VolumeSession implements VolumeIo {
         return inSteps(
                 offsetBytes,
                 lengthBytes,
-                () ->
+                zeroing ->
                         keepAllocated
                                 ? zeroing.store(offsetBytes, endBytes)
                                 : zeroing.punch(offsetBytes, endBytes));
@@ -227,7 +237,7 @@ class VolumeSession implements VolumeIo {
         // Inward: bytes of a block that is only partly discarded are kept.
         long first = (offsetBytes + Block.BYTES - 1) / Block.BYTES * Block.BYTES;
         long end = (offsetBytes + lengthBytes) / Block.BYTES * Block.BYTES;
-        return inSteps(offsetBytes, lengthBytes, () -> zeroing.punch(first, end));
+        return inSteps(offsetBytes, lengthBytes, zeroing -> zeroing.punch(first, end));
     }
 
     /**
@@ -235,13 +245,15 @@ class VolumeSession implements VolumeIo {
      * for the whole request, and a flush only for the step that is on its way.
      */
     private CompletableFuture<Void> inSteps(
-            long offsetBytes, long lengthBytes, Supplier<Optional<Zeroing.Step>> first) {
+            long offsetBytes, long lengthBytes, Function<Zeroing, Optional<Zeroing.Step>> first) {
         Operation<Void> whole = state.begin(0, false);
         Optional<MirachException> refusal = refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, true);
         if (refusal.isPresent()) {
             return whole.endAtOnce(refusal, null);
         }
-        continueWith(first.get(), true, whole);
+        Zeroing zeroing =
+                new Zeroing(mapper, writes, allocations(whole), state.budget, whole.journey);
+        continueWith(first.apply(zeroing), true, whole);
         return whole.result;
     }
 
@@ -261,7 +273,7 @@ class VolumeSession implements VolumeIo {
     }
 
     private void startStep(Zeroing.Step step, long dueNanos, Operation<Void> whole) {
-        Operation<Optional<Zeroing.Step>> operation = state.beginStep(dueNanos);
+        Operation<Optional<Zeroing.Step>> operation = state.beginStep(dueNanos, whole.journey);
         CompletableFuture<Void> settled = new CompletableFuture<>();
         operation.result.whenComplete(
                 (next, failure) -> {
@@ -275,6 +287,7 @@ class VolumeSession implements VolumeIo {
                 });
         startChange(
                 operation,
+                "zeroing",
                 step.offsetBytes(),
                 step.endBytes(),
                 step.run(),
@@ -284,11 +297,12 @@ class VolumeSession implements VolumeIo {
     /** Runs a write of any kind; {@code cleanUp} runs when nothing of it is on its way any more. */
     private <T> void startChange(
             Operation<T> operation,
+            String kind,
             long offsetBytes,
             long endBytes,
             Supplier<CompletableFuture<T>> run,
             Runnable cleanUp) {
-        state.waits.changed(Scheduler.nanoTime() - operation.begunNanos);
+        state.waits.changed(operation.start());
         CompletableFuture<Void> settled = new CompletableFuture<>();
         // Known as abandoned before its caller is told so: the caller may write again at once.
         limitTime(
@@ -307,6 +321,7 @@ class VolumeSession implements VolumeIo {
                         : ready.thenCompose(checked -> run.get());
         ended.whenComplete(
                 (value, failure) -> {
+                    calls.ended(operation.journey, kind, endBytes - offsetBytes);
                     cleanUp.run();
                     operation.settle();
                     settled.complete(null);
@@ -347,7 +362,11 @@ class VolumeSession implements VolumeIo {
     @Override
     public final CompletableFuture<Allocation> allocation(
             long offsetBytes, long lengthBytes, int maxRuns) {
-        return status(offsetBytes, lengthBytes, maxRuns, range -> allocations.ask(range, maxRuns));
+        return status(
+                offsetBytes,
+                lengthBytes,
+                maxRuns,
+                (allocations, range) -> allocations.ask(range, maxRuns));
     }
 
     @Override
@@ -371,20 +390,24 @@ class VolumeSession implements VolumeIo {
                 offsetBytes,
                 lengthBytes,
                 maxRuns,
-                range -> allocations.changes(snapshotId, range, maxRuns));
+                (allocations, range) -> allocations.changes(snapshotId, range, maxRuns));
     }
 
     @Override
     public final CompletableFuture<Changes> ownBlocks(
             long offsetBytes, long lengthBytes, int maxRuns) {
-        return status(offsetBytes, lengthBytes, maxRuns, range -> allocations.own(range, maxRuns));
+        return status(
+                offsetBytes,
+                lengthBytes,
+                maxRuns,
+                (allocations, range) -> allocations.own(range, maxRuns));
     }
 
     private <T> CompletableFuture<T> status(
             long offsetBytes,
             long lengthBytes,
             int maxRuns,
-            Function<BlockRange, CompletableFuture<T>> query) {
+            BiFunction<AllocationQuery, BlockRange, CompletableFuture<T>> query) {
         Operation<T> operation = state.begin(0, false);
         Optional<MirachException> refusal =
                 lengthBytes == 0 || maxRuns < 1
@@ -396,9 +419,11 @@ class VolumeSession implements VolumeIo {
             return operation.endAtOnce(refusal, null);
         }
         limitTime(operation, () -> {});
-        query.apply(BlockRange.covering(offsetBytes, lengthBytes))
+        operation.start();
+        query.apply(allocations(operation), BlockRange.covering(offsetBytes, lengthBytes))
                 .whenComplete(
                         (answer, failure) -> {
+                            calls.ended(operation.journey, "block status", lengthBytes);
                             operation.settle();
                             if (failure != null) {
                                 operation.fail(failure);
@@ -407,6 +432,10 @@ class VolumeSession implements VolumeIo {
                             }
                         });
         return operation.result;
+    }
+
+    private AllocationQuery allocations(Operation<?> operation) {
+        return new AllocationQuery(calls, allocator, operation.journey);
     }
 
     @Override

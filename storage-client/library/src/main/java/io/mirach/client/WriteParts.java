@@ -28,12 +28,14 @@ final class WriteParts {
     private final ByteBufAllocator allocator;
     private final SlotWindow[] windows;
     private final OwnWrites ownWrites;
+    private final ByteBudget budget;
 
     WriteParts(VolumeCalls calls, SessionState state, ByteBufAllocator allocator) {
         this.calls = calls;
         this.life = calls.life();
         this.windows = state.windows;
         this.ownWrites = state.ownWrites;
+        this.budget = state.budget;
         this.allocator = allocator;
     }
 
@@ -41,25 +43,25 @@ final class WriteParts {
      * Writes a part. Takes ownership of {@code data}, whose readable bytes are the part's.
      * Completes once its outcome is known, or the attachment has ended.
      */
-    CompletableFuture<Void> write(Part part, ByteBuf data, boolean keepZeroes) {
+    CompletableFuture<Void> write(Part part, ByteBuf data, boolean keepZeroes, Journey journey) {
         // Before anything else happens to the bytes: from here to the disk and back.
         int[] crcs = Checksum.perBlock(part.offsetBytes(), data);
-        return send(new PendingWrite(part, Optional.of(data), crcs, keepZeroes))
+        return send(new PendingWrite(part, Optional.of(data), crcs, keepZeroes), journey)
                 .whenComplete((ok, failure) -> data.release());
     }
 
     /** Zeroes a part, which may be a whole extent. */
-    CompletableFuture<Void> zero(Part part) {
-        return send(new PendingWrite(part, Optional.empty(), new int[0], false));
+    CompletableFuture<Void> zero(Part part, Journey journey) {
+        return send(new PendingWrite(part, Optional.empty(), new int[0], false), journey);
     }
 
-    private CompletableFuture<Void> send(PendingWrite write) {
+    private CompletableFuture<Void> send(PendingWrite write, Journey journey) {
         CompletableFuture<Void> settled = new CompletableFuture<>();
         windows[write.part.slot().index()].acquire(
                 sequence -> {
                     write.sequence = sequence;
                     ownWrites.begin(write.part);
-                    calls.call(write)
+                    calls.call(write, journey)
                             .whenComplete(
                                     (reply, failure) -> settle(write, reply, failure, settled));
                 });
@@ -105,6 +107,11 @@ final class WriteParts {
         @Override
         public Opcode opcode() {
             return data.isPresent() ? Opcode.WRITE : Opcode.ZERO;
+        }
+
+        @Override
+        public long backlogBytes() {
+            return budget.usedBytes();
         }
 
         @Override

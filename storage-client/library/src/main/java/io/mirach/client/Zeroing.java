@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * <p>A hole takes a command in a log for each extent, and mkfs discards whole volumes that are
  * empty. So a long range first asks what is allocated, which is as current as a read, and leaves
  * out the extents that are holes already. A write that lands there later was concurrent with the
- * zeroing. Thread-safe.
+ * zeroing. For one request; thread-safe.
  */
 final class Zeroing {
     /**
@@ -43,12 +43,15 @@ final class Zeroing {
     private final WriteParts writes;
     private final AllocationQuery allocations;
     private final ByteBudget budget;
+    private final Journey journey;
 
     Zeroing(
             ExtentMapper mapper,
             WriteParts writes,
             AllocationQuery allocations,
-            ByteBudget budget) {
+            ByteBudget budget,
+            Journey journey) {
+        this.journey = journey;
         this.mapper = mapper;
         this.writes = writes;
         this.allocations = allocations;
@@ -73,7 +76,8 @@ final class Zeroing {
                         Part::lengthBytes,
                         budget,
                         (part, index) ->
-                                writes.write(part, ZeroBytes.of(part.lengthBytes()), true));
+                                writes.write(
+                                        part, ZeroBytes.of(part.lengthBytes()), true, journey));
         return step(
                 offsetBytes,
                 stepEnd,
@@ -143,7 +147,7 @@ final class Zeroing {
                         cutter,
                         part -> BARE_PART_BYTES,
                         budget,
-                        (part, index) -> writes.zero(part));
+                        (part, index) -> writes.zero(part, journey));
         return step(
                 offsetBytes,
                 stepEnd,

@@ -21,6 +21,8 @@ public enum Opcode {
     GET_PERMIT(21, Permission.USE_BLOCKS),
     /** An attachment will use no permit again. The reply is empty. */
     RETURN_PERMIT(22, Permission.USE_BLOCKS),
+    /** As LEADS, for the meta group. The body is empty. */
+    LEADS_META(23, Permission.USE_BLOCKS),
     /** Long poll for a newer cluster map. */
     GET_MAP(32, Permission.USE_BLOCKS),
     REGISTER_GATEWAY(33, Permission.OFFER),
@@ -43,7 +45,8 @@ public enum Opcode {
     RESERVE(42, Permission.OFFER),
 
     /**
-     * A gateway names the nodes that it cannot reach. Any node passes that on to the meta leader.
+     * A gateway names the nodes that it cannot reach. A member of the meta group tells those nodes,
+     * and the meta leader.
      */
     COMPLAIN(43, Permission.OFFER),
     /** A complaint that is passed on. */

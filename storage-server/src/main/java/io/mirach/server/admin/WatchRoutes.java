@@ -67,7 +67,8 @@ final class WatchRoutes {
                         (admin, request) -> admin.watchAdmin().tree(NamedVolume.of(request)));
         routes.get(Routes.VOLUME_EXPLAIN, Permission.SEE_VOLUMES)
                 .named("explainVolume", "Show where the time of a volume's requests goes")
-                .details("Gateway and network are not in it. A tenant gets stages without nodes.")
+                .details(
+                        "Only its slow requests include gateway and network. A tenant gets no names of nodes.")
                 .answers(
                         ExplanationView.class,
                         (admin, request) -> admin.watchAdmin().explain(NamedVolume.of(request)));

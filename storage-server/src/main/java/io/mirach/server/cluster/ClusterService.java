@@ -123,7 +123,7 @@ public final class ClusterService {
                 WaitingReply.ofJson(
                         AttachRequest.class,
                         (caller, request, reply) -> attach(caller, request, refusals, reply)));
-        handlers.putAll(new Complaints(map, meta, observations).handlers(refusals));
+        handlers.put(Opcode.LEADS_META, (caller, body) -> meta.answerLeads(body));
         handlers.putAll(new Takeovers(map, meta, resumptions, upgrade, clock).handlers(refusals));
         handlers.put(Opcode.ARRIVE, new Arrivals(map, meta, clock).handler(refusals));
         handlers.put(

@@ -1,26 +1,40 @@
 package io.mirach.server.cluster;
 
+import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Complaint;
 import io.mirach.server.cluster.map.ClusterMap;
-import io.mirach.server.cluster.observation.NodeObservations;
+import io.mirach.server.cluster.observation.HeardRanks;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
-/** Brings a gateway's complaints to the meta leader, which it may not reach. Never blocks. */
+/**
+ * Takes a gateway's complaints to the nodes that it misses, so that they hand over its groups, and
+ * to the meta leader, which reports them. Never blocks.
+ *
+ * @param accused tells a node of findings, over the replication network
+ */
 @NullMarked
-record Complaints(ClusterMap map, MetaGroup meta, NodeObservations observations) {
+public record Complaints(ClusterMap map, MetaGroup meta, HeardRanks ranks, Accused accused) {
     // The gateway repeats it.
     private static final Duration DEADLINE = Duration.ofSeconds(1);
 
-    Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
+    /** See {@link io.mirach.server.probation.Probation#passOn}. */
+    public interface Accused {
+        void tell(String gateway, StorageNode node, List<PlacementGroupId> groups);
+    }
+
+    public Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
         return Map.of(
                 Opcode.COMPLAIN,
                 RequestHandler.ofJson(
@@ -32,7 +46,19 @@ record Complaints(ClusterMap map, MetaGroup meta, NodeObservations observations)
 
     private CompletableFuture<Void> passOn(
             Caller caller, Complaint complaint, Authenticator.Refusals refusals) {
-        new AttachRights(caller, Opcode.COMPLAIN, refusals).requireHolder(complaint.gateway());
+        String gateway = complaint.gateway();
+        new AttachRights(caller, Opcode.COMPLAIN, refusals).requireHolder(gateway);
+        ClusterImage image = map.image();
+        List<PlacementGroupId> groups =
+                image.access().volumesOf(gateway).stream()
+                        .flatMap(volume -> image.volumes().find(volume).stream())
+                        .flatMap(volume -> volume.slots().stream())
+                        .distinct()
+                        .sorted()
+                        .toList();
+        image.nodes().values().stream()
+                .filter(node -> complaint.unreachable().contains(node.nativeAddress()))
+                .forEach(node -> accused.tell(gateway, node, groups));
         return meta.call(Opcode.COMPLAINT, complaint, DEADLINE).thenAccept(ByteBuf::release);
     }
 
@@ -40,7 +66,7 @@ record Complaints(ClusterMap map, MetaGroup meta, NodeObservations observations)
         if (!meta.leads()) {
             throw MirachException.notLeader(meta.leader());
         }
-        observations.ranks().heard(complaint, map.image());
+        ranks.heard(complaint, map.image());
         return CompletableFuture.completedFuture(null);
     }
 }

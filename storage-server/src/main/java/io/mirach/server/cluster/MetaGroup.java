@@ -9,6 +9,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.data.LeadsCodec;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicatedLog;
@@ -101,6 +102,16 @@ public final class MetaGroup {
     /** Whether this node leads the meta group. */
     public boolean leads() {
         return localLog.get().filter(ReplicatedLog::leads).isPresent();
+    }
+
+    /** Answers LEADS_META. */
+    CompletableFuture<ByteBuf> answerLeads(ByteBuf body) {
+        body.release();
+        return localLog.get()
+                .filter(ReplicatedLog::leads)
+                .flatMap(ReplicatedLog::leader)
+                .map(own -> CompletableFuture.completedFuture(LeadsCodec.encode(own)))
+                .orElseGet(MetaGroup::noReplica);
     }
 
     /** This node leads in this term, and has forgotten what it observed before. */

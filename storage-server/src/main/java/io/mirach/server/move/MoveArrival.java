@@ -195,12 +195,17 @@ final class MoveArrival implements MoveJob.Work {
                         : yielding.waitNanos(
                                 paced, job.group.clientBytes() + source.clientBytes(), now));
         while (true) {
-            MirachException refusal = job.group.refusal(peers, bytes, job.isDecided()).orElse(null);
-            if (refusal == null || job.isDecided()) {
+            try {
+                long waitNanos = job.group.admitPage(peers, bytes, job.isDecided());
+                job.pause(job.isDecided() ? 0 : waitNanos);
                 return;
-            }
-            if (refusal.code() == ErrorCode.NO_SPACE) {
-                throw refusal;
+            } catch (MirachException refusal) {
+                if (job.isDecided()) {
+                    return;
+                }
+                if (refusal.code() != ErrorCode.BACK_PRESSURED) {
+                    throw refusal;
+                }
             }
             job.pause(REST_NANOS);
         }

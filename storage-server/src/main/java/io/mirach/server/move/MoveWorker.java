@@ -130,7 +130,7 @@ public final class MoveWorker implements AutoCloseable {
                                                             group.machine(),
                                                             read.root(),
                                                             read.move());
-                                            group.brake(read.brake());
+                                            group.brake(read.root(), read.brake());
                                             return switch (read.wanted()) {
                                                 case CHANGES ->
                                                         json(

@@ -269,7 +269,7 @@ public final class ClusterMember implements AutoCloseable {
 
     private Map<Opcode, RequestHandler> handlers(NodeMetrics metrics) {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(replicas.startHandlers());
-        handlers.putAll(metaServices.handlers(links.security().refusals()));
+        handlers.putAll(metaServices.handlers(links.security().refusals(), probation::passOn));
         handlers.replaceAll(securityServices::guarded);
         handlers.replaceAll(metrics.requests()::measured);
         handlers.putAll(securityServices.handlers());

@@ -9,6 +9,7 @@ import io.mirach.server.admin.ClusterAdmin;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.cluster.Complaints;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.SealTerms;
@@ -174,8 +175,12 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         keyService));
     }
 
-    Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
+    Map<Opcode, RequestHandler> handlers(
+            Authenticator.Refusals refusals, Complaints.Accused accused) {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(service.handlers(refusals));
+        handlers.putAll(
+                new Complaints(links.map(), meta, observations.ranks(), accused)
+                        .handlers(refusals));
         handlers.putAll(
                 new DataKeyRequests(
                                 meta,

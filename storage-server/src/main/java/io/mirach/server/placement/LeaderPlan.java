@@ -7,8 +7,10 @@ import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.server.probation.Rank;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -23,11 +25,24 @@ final class LeaderPlan {
     private final ClusterImage image;
     private final ClusterSight sight;
     private final List<GroupInSight> groups;
+    // Busy with catching up in some group, however current they are in others.
+    private final Set<UUID> behind = new HashSet<>();
 
     private LeaderPlan(ClusterImage image, ClusterSight sight, List<GroupInSight> groups) {
         this.image = image;
         this.sight = sight;
         this.groups = groups;
+        for (GroupInSight group : groups) {
+            group.leader()
+                    .ifPresent(
+                            view ->
+                                    view.members().up().stream()
+                                            .filter(
+                                                    dir ->
+                                                            view.members().include(dir)
+                                                                    && !view.isCurrent(dir))
+                                            .forEach(behind::add));
+        }
     }
 
     static Optional<Step> next(ClusterImage image, ClusterSight sight, List<GroupInSight> groups) {
@@ -49,7 +64,7 @@ final class LeaderPlan {
         }
         Optional<UUID> preferred =
                 preferredLeader(group)
-                        .filter(dir -> mayLead(group, view, dir))
+                        .filter(dir -> mayLead(group, view, dir) && isRested(view, dir))
                         .or(() -> inLeadingZone(group, view));
         boolean due =
                 leaderStays
@@ -66,7 +81,10 @@ final class LeaderPlan {
                                         group.replicaSet().replicas().stream()
                                                 .map(Replica::dataDir)
                                                 .filter(dir -> mayLead(group, view, dir))
-                                                .min(Comparator.comparingInt(this::leadsNow)));
+                                                .min(
+                                                        Comparator.<UUID, Boolean>comparing(
+                                                                        behind::contains)
+                                                                .thenComparingInt(this::leadsNow)));
         // A slow leader is better than one that may hold a wrong block, or that serves nothing.
         boolean serves = isListed(group, view.leader());
         if (to.isEmpty() && (!serves || group.proofs().unproven(view.leader()))) {
@@ -78,6 +96,11 @@ final class LeaderPlan {
         }
         return to.filter(dir -> !dir.equals(view.leader()))
                 .map(dir -> new GroupStep.MoveLeader(group.group(), view.leader(), dir));
+    }
+
+    /** A dir that is behind keeps what it leads, and gets more only for lack of another. */
+    private boolean isRested(LeaderView view, UUID dir) {
+        return dir.equals(view.leader()) || !behind.contains(dir);
     }
 
     /** The leader itself, if it will do. */
@@ -94,7 +117,10 @@ final class LeaderPlan {
                                                                 .zone()
                                                                 .equals(zone))
                                         .map(Replica::dataDir)
-                                        .filter(dir -> mayLead(group, view, dir))
+                                        .filter(
+                                                dir ->
+                                                        mayLead(group, view, dir)
+                                                                && isRested(view, dir))
                                         .min(
                                                 Comparator.comparing(
                                                         dir -> !dir.equals(view.leader()))));

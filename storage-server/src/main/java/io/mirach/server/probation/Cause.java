@@ -4,7 +4,7 @@ package io.mirach.server.probation;
 public enum Cause {
     /** Its node serves nothing yet, since its map is from before its start. */
     STARTING(Rank.UNREACHABLE),
-    /** It is slow while it catches up after its start. */
+    /** It lags, which may be no fault: after its start, in a hand-over, or on its disk. */
     CATCHING_UP(Rank.RETURNING),
     /** It has been opened again and again. */
     RESTARTED(Rank.RETURNING),
@@ -24,7 +24,7 @@ public enum Cause {
         this.rank = rank;
     }
 
-    Rank rank() {
+    public Rank rank() {
         return rank;
     }
 

@@ -100,11 +100,21 @@ final class HandOvers {
         return Scheduler.completeOnTimeout(
                 dir.host()
                         .exchange(peer, question)
-                        .thenApply(reply -> ProbeMessages.decode(reply, Answer.class).findings())
+                        .thenApply(
+                                reply ->
+                                        findingsIn(ProbeMessages.decode(reply, Answer.class), peer))
                         .exceptionally(failure -> absent),
                 absent,
                 ANSWER_MS,
                 TimeUnit.MILLISECONDS);
+    }
+
+    private static List<Finding> findingsIn(Answer answer, UUID peer) {
+        return answer.catchingUp()
+                ? both(
+                        answer.findings(),
+                        List.of(Finding.of(peer, Cause.CATCHING_UP, "catches up", ANSWER_MS)))
+                : answer.findings();
     }
 
     private CompletableFuture<Void> move(List<ReplicaStatus> led, Ranks ranks) {

@@ -2,10 +2,14 @@ package io.mirach.server.probation;
 
 import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.DataDir;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.raft.RaftHost;
 import io.mirach.server.probation.ProbeMessages.Answer;
 import io.mirach.server.probation.ProbeMessages.Probe;
 import io.mirach.server.transport.RequestHandler;
@@ -36,6 +40,11 @@ public final class Probation {
 
     // For so long others count what this node finds of itself.
     private static final long OWN_MS = 5_000;
+    // A gateway renews its complaint sooner.
+    private static final long COMPLAINT_MS = 12_000;
+    // Until then a gateway may complain of the process before this one.
+    private static final long STARTED_NANOS = Duration.ofSeconds(10).toNanos();
+    private static final long WATCH_DISKS_MS = 200;
 
     /**
      * What it sees of its node.
@@ -63,6 +72,7 @@ public final class Probation {
     // Guarded by this.
     private final HeardFindings ofProbers = new HeardFindings();
     private final HeardFindings ofLeaders = new HeardFindings();
+    private final HeardFindings ofGateways = new HeardFindings();
 
     // Confined to the thread.
     private Optional<ClusterImage> aimedBy = Optional.empty();
@@ -76,12 +86,7 @@ public final class Probation {
         this.prober =
                 new Prober(
                         node.name(),
-                        ProbeChannel.of(
-                                connections,
-                                () ->
-                                        dirs.values().stream()
-                                                .findFirst()
-                                                .map(own -> own.dir.host())),
+                        ProbeChannel.of(connections, this::anyHost),
                         Scheduler::nanoTime,
                         new SplittableRandom(Scheduler.random().nextLong()),
                         this::bytesPerSecond,
@@ -91,6 +96,20 @@ public final class Probation {
     /** Runs until the thread is shut down. */
     public void start() {
         Scheduler.executeUnlessStopped(thread, this::tick);
+        Scheduler.executeUnlessStopped(thread, this::watchDisks);
+    }
+
+    /** Guests cannot wait until the meta leader has compared this disk with others. */
+    private void watchDisks() {
+        Scheduler.scheduleUnlessStopped(
+                thread, this::watchDisks, WATCH_DISKS_MS, TimeUnit.MILLISECONDS);
+        if (hasServedAWhile() && dirs.values().stream().filter(ServingDir::noteStall).count() > 0) {
+            act();
+        }
+    }
+
+    private boolean hasServedAWhile() {
+        return Scheduler.nanoTime() - servesSinceNanos >= STARTED_NANOS;
     }
 
     private void tick() {
@@ -172,6 +191,8 @@ public final class Probation {
         long now = Scheduler.nanoTime();
         List<Finding> all = new ArrayList<>(ofProbers.seconded(now));
         all.addAll(ofLeaders.all(now));
+        all.addAll(ofGateways.all(now));
+        dirs.values().forEach(own -> own.forStall().ifPresent(all::add));
         for (UUID id : dirs.keySet()) {
             if (awaitsMap) {
                 all.add(Finding.of(id, Cause.STARTING, "serves nothing yet", OWN_MS));
@@ -188,6 +209,37 @@ public final class Probation {
      */
     public void heardLeader(String leader, List<Finding> findings) {
         heard(ofLeaders, leader, findings);
+    }
+
+    /**
+     * Tells another node that a gateway gets no data to it. That node may have lost the client
+     * network, so this uses the other.
+     *
+     * @param groups of that gateway's volumes
+     */
+    public void passOn(String gateway, StorageNode accused, List<PlacementGroupId> groups) {
+        List<Finding> findings =
+                accused.dataDirs().stream()
+                        .map(
+                                dir ->
+                                        new Finding(
+                                                dir.id(),
+                                                Cause.GATEWAY_CUT,
+                                                "gets no data from gateway " + gateway,
+                                                ProbationTerm.FIRST.toMillis(),
+                                                COMPLAINT_MS,
+                                                Optional.of(groups)))
+                        .toList();
+        for (DataDir dir : accused.dataDirs()) {
+            byte[] probe =
+                    ProbeMessages.encode(
+                            new Probe("gateway " + gateway, dir.id(), findings, false), 0);
+            anyHost().ifPresent(host -> host.exchange(dir.id(), probe));
+        }
+    }
+
+    private Optional<RaftHost> anyHost() {
+        return dirs.values().stream().findFirst().map(own -> own.dir.host());
     }
 
     private void heard(HeardFindings from, String source, List<Finding> findings) {
@@ -226,7 +278,11 @@ public final class Probation {
             throw new MirachException(
                     ErrorCode.NO_SUCH_NODE, "this node serves no data dir " + probe.dataDir());
         }
-        heard(ofProbers, probe.from(), probe.verdicts());
+        if (probe.verdicts().stream().noneMatch(finding -> finding.cause() == Cause.GATEWAY_CUT)) {
+            heard(ofProbers, probe.from(), probe.verdicts());
+        } else if (hasServedAWhile()) {
+            heard(ofGateways, probe.from(), probe.verdicts());
+        }
         return ProbeMessages.encode(
                 new Answer(
                         own.run,

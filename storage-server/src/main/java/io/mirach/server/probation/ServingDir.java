@@ -28,6 +28,12 @@ final class ServingDir {
 
     private static final long SETTLES_NANOS = Duration.ofSeconds(30).toNanos();
 
+    private static final Duration STALLED_READ = Duration.ofMillis(1_500);
+    // A write may wait for two.
+    private static final Duration STALLED_SYNC = Duration.ofSeconds(1);
+    // Until the meta leader has judged the disk.
+    private static final long STALLED_FOR_NANOS = Duration.ofSeconds(15).toNanos();
+
     final OwnDir dir;
     final RecentOffers offers = new RecentOffers();
     final long run = Scheduler.random().nextLong();
@@ -35,6 +41,7 @@ final class ServingDir {
     private volatile ProbationReport.Reads reads;
     private volatile long doubtedUntilNanos = openedNanos;
     private volatile long behindNanos = openedNanos;
+    private volatile long stalledUntilNanos = openedNanos;
     private long measuredNanos = openedNanos;
     private long measuredBytes;
     private CompletableFuture<?> attempt = CompletableFuture.completedFuture(null);
@@ -86,6 +93,24 @@ final class ServingDir {
                             (long) (NEWEST * rate + (1 - NEWEST) * reads.bytesPerSecond()),
                             isCatchingUp());
         }
+    }
+
+    /** Returns whether its disk keeps guests waiting now. */
+    boolean noteStall() {
+        boolean stalls =
+                dir.pendingRead().compareTo(STALLED_READ) >= 0
+                        || dir.host().syncTime().compareTo(STALLED_SYNC) >= 0;
+        if (stalls) {
+            stalledUntilNanos = Scheduler.nanoTime() + STALLED_FOR_NANOS;
+        }
+        return stalls;
+    }
+
+    /** It gives no warning, since the disk may merely be busy. */
+    Optional<Finding> forStall() {
+        return Optional.of(Duration.ofNanos(stalledUntilNanos - Scheduler.nanoTime()).toMillis())
+                .filter(leftMs -> leftMs > 0)
+                .map(leftMs -> Finding.of(dir.id(), Cause.CATCHING_UP, "has stalled", leftMs));
     }
 
     /** Any thread. Notes whether one prober doubts it, and returns whether any does. */

@@ -10,6 +10,7 @@ import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -43,6 +44,9 @@ import java.util.stream.Collectors;
 /** Takes steps for Raft groups, by orders to nodes. Thread-safe; never blocks. */
 public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>> {
     private static final Duration NODE_ORDER_TIMEOUT = Duration.ofSeconds(30);
+    // A hand-over that fails so says nothing of the successor.
+    private static final Set<ErrorCode> LEADERS_FAULT =
+            Set.of(ErrorCode.NOT_LEADER, ErrorCode.UNREACHABLE, ErrorCode.SHUTTING_DOWN);
 
     /** A learner that was created outside that configuration, and has not joined yet. */
     private record Joining(UUID dataDir, ReplicaOrder.MembersChanged without) {}
@@ -167,9 +171,19 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
         UUID group = move.group().raftGroupId();
         observations.moved(group);
         return orderNode(
-                move.from(),
-                Opcode.TRANSFER_LEADERSHIP,
-                new ReplicaOrder.Transfer(move.from(), group, move.to()));
+                        move.from(),
+                        Opcode.TRANSFER_LEADERSHIP,
+                        new ReplicaOrder.Transfer(move.from(), group, move.to()))
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure != null
+                                    && !LEADERS_FAULT.contains(
+                                            FutureFailure.named(failure).code())) {
+                                observations
+                                        .ranks()
+                                        .failedToLead(move.to(), move.group().placementGroup());
+                            }
+                        });
     }
 
     @Override

@@ -27,6 +27,7 @@ final class CallerLimits {
                     Opcode.BLOCK_STATUS,
                     Opcode.PEEK,
                     Opcode.LEADS,
+                    Opcode.LEADS_META,
                     Opcode.GET_PERMIT,
                     Opcode.RETURN_PERMIT,
                     Opcode.PROBE,

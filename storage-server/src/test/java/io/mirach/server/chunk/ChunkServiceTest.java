@@ -52,7 +52,6 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -327,45 +326,17 @@ class ChunkServiceTest {
     }
 
     @Test
-    void writesAreSlowedToTheRateOfTheFullestFollower() {
+    void theFullestFollowerSlowsABusyVolumeUntilItHasRoomAgain() {
         UUID fullest = new UUID(7, 1);
-        UUID other = new UUID(7, 2);
-        served.peerRoom.heard(fullest, Set.of(Replica.GROUP), WriteGate.slowedBy(0.5));
-        served.peerRoom.heard(other, Set.of(Replica.GROUP), WriteGate.slowedBy(0.1));
-        await(service.write(anyWrite(1)));
-        assertThat(served.log.throttledTo).isBetween(8L << 20, 9L << 20);
-        served.peerRoom.heard(fullest, Set.of(Replica.GROUP), WriteGate.OPEN);
-        served.peerRoom.heard(other, Set.of(Replica.GROUP), WriteGate.OPEN);
-        await(service.write(anyWrite(2)));
-        assertThat(served.log.throttledTo).isZero();
-    }
-
-    @Test
-    void atALowRateLargeWritesWaitInTheirClientsAndSmallOnesPass() {
-        served.peerRoom.heard(new UUID(7, 1), Set.of(Replica.GROUP), WriteGate.slowedBy(1));
-        byte[] large = new byte[10 * 4096];
-        await(service.write(Commands.writeRequest(Commands.identity(0, 1), 0, large, true)));
-        WriteRequest next = Commands.writeRequest(Commands.identity(0, 2), 0, large, true);
-        assertThat(failure(service.write(next))).isEqualTo(ErrorCode.BACK_PRESSURED);
-        await(service.write(anyWrite(3)));
-    }
-
-    @Test
-    void atALowRateLargeWritesDoNotTakeEveryTurnFromALargerOne() {
-        served.peerRoom.heard(new UUID(7, 1), Set.of(Replica.GROUP), WriteGate.slowedBy(1));
+        served.peerRoom.heard(fullest, Set.of(Replica.GROUP), WriteGate.slowedBy(1));
+        served.peerRoom.heard(new UUID(7, 2), Set.of(Replica.GROUP), WriteGate.slowedBy(0.1));
         AtomicInteger next = new AtomicInteger(1);
-        assertThat(isTaken(next, 9)).isTrue();
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(5))
-                .pollInSameThread()
-                .until(
-                        () -> {
-                            if (isTaken(next, 16)) {
-                                return true;
-                            }
-                            isTaken(next, 9);
-                            return false;
-                        });
+        assertThat(isTaken(next, 16)).isTrue();
+        assertThat(isTaken(next, 1)).isFalse();
+
+        served.peerRoom.heard(fullest, Set.of(Replica.GROUP), WriteGate.OPEN);
+        assertThat(isTaken(next, 16)).isTrue();
+        assertThat(isTaken(next, 1)).isTrue();
     }
 
     private boolean isTaken(AtomicInteger next, int blocks) {

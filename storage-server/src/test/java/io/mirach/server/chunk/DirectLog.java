@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 
 /** A log without peers: what is proposed is applied, at once or when the test says so. */
 public final class DirectLog implements ReplicatedLog<ChunkReply> {
-    volatile long throttledTo;
+
     volatile boolean hurried;
 
     private record Proposal(ByteBuf command, CompletableFuture<ChunkReply> reply) {}
@@ -189,11 +189,6 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
     public CompletableFuture<Void> transferLeadership(UUID peer) {
         transfers.add(peer);
         return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public void throttle(long bytesPerSecond) {
-        throttledTo = bytesPerSecond;
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
@@ -34,7 +35,6 @@ import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.ReservationChange;
 import io.mirach.protocol.cluster.Reserve;
 import io.mirach.protocol.cluster.TakeOver;
-import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
@@ -49,7 +49,6 @@ import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.StoredHostSecrets;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.metadata.VolumeCommand;
-import io.mirach.server.probation.Rank;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.server.transport.WaitingReply;
 import io.netty.buffer.ByteBuf;
@@ -57,6 +56,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -97,6 +97,7 @@ class NativeRightsTest {
                             new AttachmentTerms(Duration.ofSeconds(30), () -> 0),
                             Clock.systemUTC())
                     .handlers((caller, action, code) -> noted.add(action));
+    private final Map<String, List<PlacementGroupId>> accused = new HashMap<>();
 
     private void reached(MetaState state) {
         meta.reached(state, 0);
@@ -105,6 +106,13 @@ class NativeRightsTest {
 
     @BeforeEach
     void start() {
+        handlers.putAll(
+                new Complaints(
+                                map,
+                                meta,
+                                seen.ranks(),
+                                (gateway, node, groups) -> accused.put(node.name(), groups))
+                        .handlers((caller, action, code) -> noted.add(action)));
         log.log(MetaFixtures.create("vm")).orThrow();
         log.log(new VolumeCommand.VolumeOpened(VM)).orThrow();
         log.log(new TrustCommand.AddToken("key", GRANT, 1)).orThrow();
@@ -159,18 +167,40 @@ class NativeRightsTest {
 
     @Test
     void aGatewayComplainsOnlyInItsOwnName() {
-        assertThat(ask(GATEWAY, Opcode.COMPLAIN, new Complaint("other", List.of())))
+        assertThat(
+                        ask(
+                                GATEWAY,
+                                Opcode.COMPLAIN,
+                                new Complaint(
+                                        "other", List.of(MetaFixtures.node(1).nativeAddress()))))
                 .isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(accused).isEmpty();
     }
 
     @Test
-    void theComplaintOfAGatewayThatCouldNeverRegisterMovesTheMetaGroup() {
-        seen.heard(TestRecords.heartbeat(MetaFixtures.node(1), List.of(), List.of(), List.of()));
-        Complaint complaint = new Complaint("new", List.of(MetaFixtures.node(1).nativeAddress()));
+    void aComplaintCountsOnlyForTheGroupsOfItsGatewaysVolumes() {
+        log.log(MetaFixtures.attach(VM.value(), "gw", "proof")).orThrow();
 
-        assertThat(ask(Caller.anyone(""), Opcode.COMPLAINT, complaint)).isEqualTo(ErrorCode.OK);
-        assertThat(seen.ranks().ranks().of(MetaFixtures.dir(1), Optional.empty()))
-                .isEqualTo(Rank.SLOW);
+        complain("gw", 1);
+        complain("new", 2);
+
+        assertThat(accused)
+                .isEqualTo(
+                        Map.of(
+                                "node-1",
+                                map.image().volumes().get(VM).slots().stream()
+                                        .distinct()
+                                        .sorted()
+                                        .toList(),
+                                "node-2",
+                                List.of()));
+    }
+
+    private void complain(String gateway, int node) {
+        Complaint complaint =
+                new Complaint(gateway, List.of(MetaFixtures.node(node).nativeAddress()));
+        handlers.get(Opcode.COMPLAIN)
+                .handle(Caller.anyone(""), JsonBody.encode(complaint, ByteBufAllocator.DEFAULT));
     }
 
     @Test

@@ -108,7 +108,4 @@ public final class DirectMetaLog implements ReplicatedLog<MetaReply> {
     public CompletableFuture<Void> transferLeadership(UUID peer) {
         throw new UnsupportedOperationException();
     }
-
-    @Override
-    public void throttle(long bytesPerSecond) {}
 }

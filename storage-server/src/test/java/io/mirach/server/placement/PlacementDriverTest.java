@@ -401,4 +401,17 @@ class PlacementDriverTest {
         assertThatThrownBy(() -> slots(image(), group -> Long.MAX_VALUE))
                 .isInstanceOf(MirachException.class);
     }
+
+    @Test
+    void aDiskThatIsBehindInOneGroupGetsNoLeaderBackButKeepsWhatItLeads() {
+        PlacementGroupId pg1 = new PlacementGroupId(1);
+        PlacementGroupId pg2 = new PlacementGroupId(2);
+        LeaderView withoutFirst = view(2, 60_000, 3);
+
+        assertThat(plan(image(), Map.of(pg1, view(2, 60_000, 1, 3), pg2, view(2, 60_000, 1, 3))))
+                .extracting(Step::key)
+                .containsExactly("lead pg1");
+        assertThat(plan(image(), Map.of(pg1, view(2, 60_000, 1, 3), pg2, withoutFirst))).isEmpty();
+        assertThat(plan(image(), Map.of(pg1, view(1, 60_000, 2, 3), pg2, withoutFirst))).isEmpty();
+    }
 }

@@ -40,6 +40,9 @@ final class LeadingDir implements OwnDir {
     // The successor of each group.
     final Map<Integer, Integer> offers = new TreeMap<>();
     Ranks ranks = Ranks.ALL_SOUND;
+    Duration pendingRead = Duration.ZERO;
+    Duration syncTime = Duration.ZERO;
+    final Set<UUID> catchingUp = new HashSet<>();
     private final Map<Integer, ReplicaStatus.Follower> followers = new TreeMap<>();
 
     LeadingDir() {
@@ -57,7 +60,8 @@ final class LeadingDir implements OwnDir {
     byte[] answerOfFollower(byte[] probe) {
         UUID asked = ProbeMessages.decode(probe, Probe.class).dataDir();
         List<Finding> findings = Ranks.of(ofFollowers).against(asked);
-        return ProbeMessages.encode(new Answer(1, 60_000, false, findings, false, 0), 0);
+        return ProbeMessages.encode(
+                new Answer(1, 60_000, catchingUp.contains(asked), findings, false, 0), 0);
     }
 
     @Override
@@ -72,6 +76,7 @@ final class LeadingDir implements OwnDir {
                 (method, arguments) ->
                         switch (method) {
                             case "answerExchanges" -> null;
+                            case "syncTime" -> syncTime;
                             case "exchange" -> exchange((UUID) arguments[0], (byte[]) arguments[1]);
                             case "log" -> Optional.of(log((UUID) arguments[0]));
                             default -> throw new UnsupportedOperationException(method);
@@ -130,7 +135,7 @@ final class LeadingDir implements OwnDir {
 
     @Override
     public Duration pendingRead() {
-        return Duration.ZERO;
+        return pendingRead;
     }
 
     @Override

@@ -12,7 +12,9 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.probation.ProbeMessages.Probe;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,8 +59,24 @@ class ProbationTest {
     }
 
     private void hearVerdict(String prober) {
-        Finding slow = Finding.of(dir.id(), Cause.SLOW_ANSWERS, "is slow", 60_000);
-        byte[] probe = ProbeMessages.encode(new Probe(prober, dir.id(), List.of(slow), false), 0);
+        hear(prober, Finding.of(dir.id(), Cause.SLOW_ANSWERS, "is slow", 60_000));
+    }
+
+    private void hearComplaint() {
+        hear(
+                "gateway gw",
+                new Finding(
+                        dir.id(),
+                        Cause.GATEWAY_CUT,
+                        "",
+                        30_000,
+                        12_000,
+                        Optional.of(List.of(PG1.get()))));
+    }
+
+    private void hear(String source, Finding finding) {
+        byte[] probe =
+                ProbeMessages.encode(new Probe(source, dir.id(), List.of(finding), false), 0);
         probation
                 .handlers()
                 .get(Opcode.PROBE)
@@ -117,5 +135,47 @@ class ProbationTest {
 
         assertThat(probation.leave()).isCompleted();
         assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
+    }
+
+    @Test
+    void aComplaintMovesItsGatewaysGroupsAndTheMetaGroupButNotRightAfterAStart() {
+        awaitsMap = false;
+        clock.passMs(5_000);
+        hearComplaint();
+        clock.passMs(5_000);
+        assertThat(dir.offers).isEmpty();
+
+        hearComplaint();
+        clock.passMs(0);
+        assertThat(dir.offers).containsOnlyKeys(META, 1);
+        clock.passMs(32_000);
+        assertThat(rank(PG1)).isEqualTo(Rank.SOUND);
+    }
+
+    @Test
+    void aHungReadMovesAllGroupsWithoutAWarningToADirThatHasCaughtUp() {
+        awaitsMap = false;
+        dir.catchingUp.add(MetaFixtures.dir(2));
+        dir.pendingRead = Duration.ofMillis(1_400);
+        clock.passMs(11_000);
+        assertThat(dir.offers).isEmpty();
+
+        dir.pendingRead = Duration.ofMillis(1_500);
+        clock.passMs(200);
+        assertThat(dir.offers).isEqualTo(Map.of(META, 3, 1, 3, 2, 3, 3, 3));
+        assertThat(probation.report().own()).noneMatch(finding -> finding.cause().warns());
+    }
+
+    @Test
+    void aStalledSyncCostsADirItsGroupsOnlyForAMoment() {
+        awaitsMap = false;
+        clock.passMs(10_000);
+        dir.syncTime = Duration.ofSeconds(1);
+        clock.passMs(200);
+        assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
+
+        dir.syncTime = Duration.ZERO;
+        clock.passMs(17_000);
+        assertThat(rank(PG1)).isEqualTo(Rank.SOUND);
     }
 }

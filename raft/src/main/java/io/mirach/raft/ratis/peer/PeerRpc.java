@@ -55,6 +55,8 @@ import org.apache.ratis.util.ProtoUtils;
  */
 final class PeerRpc implements RaftServerRpc {
     private static final long CLOSE_SECONDS = 3;
+    // Ratis does not report a lost election.
+    private static final long CANDIDACY_POLL_MS = 20;
 
     private final PeerTransport type;
     private final PeerSettings settings;
@@ -207,13 +209,36 @@ final class PeerRpc implements RaftServerRpc {
         // Only now: by comparing, a mixed replica too finds out that it was outvoted.
         settings.guard().requireUnmixed(request.getServerRequest());
         settings.guard().requireFarEnough(request);
-        RequestVoteReplyProto reply =
-                call(
-                        PeerFrame.VOTE,
-                        request.getServerRequest(),
-                        request,
-                        RequestVoteReplyProto.parser());
-        return settings.guard().answered(request, reply);
+        byte[] reply =
+                awaitAsCandidate(
+                        request.getServerRequest(), link -> link.call(PeerFrame.VOTE, request));
+        return settings.guard()
+                .answered(request, PeerFrame.decode(RequestVoteReplyProto.parser(), reply));
+    }
+
+    /**
+     * Ratis holds back a former candidate's own vote until its election has ended. A silent voter
+     * would make that a whole timeout.
+     */
+    private <T> T awaitAsCandidate(
+            RaftRpcRequestProto header, Function<PeerLink, CompletableFuture<T>> call)
+            throws IOException {
+        return await(
+                header,
+                link -> {
+                    CompletableFuture<T> answer = call.apply(link).copy();
+                    endWithCandidacy(VoteGuard.group(header), answer);
+                    return answer;
+                });
+    }
+
+    private void endWithCandidacy(UUID group, CompletableFuture<?> answer) {
+        if (!settings.guard().replicas().isCandidate(group)) {
+            answer.completeExceptionally(new IOException("the election in " + group + " is over"));
+        } else if (!answer.isDone()) {
+            CompletableFuture.delayedExecutor(CANDIDACY_POLL_MS, TimeUnit.MILLISECONDS)
+                    .execute(() -> endWithCandidacy(group, answer));
+        }
     }
 
     /**
@@ -228,7 +253,8 @@ final class PeerRpc implements RaftServerRpc {
         }
         UUID voter = UUID.fromString(header.getReplyId().toStringUtf8());
         TermHistory voters =
-                TermHistory.decode(await(header, link -> link.call(PeerFrame.HISTORY, header)));
+                TermHistory.decode(
+                        awaitAsCandidate(header, link -> link.call(PeerFrame.HISTORY, header)));
         boolean contradicts = own.contradicts(voters);
         settings.histories().compared(group, voter, voters, contradicts);
         if (contradicts) {

@@ -87,6 +87,11 @@ public final class VoteGuard {
             return false;
         }
 
+        /** Whether the replica here asks for votes. Never blocks. */
+        default boolean isCandidate(UUID groupId) {
+            return true;
+        }
+
         /** This host's replica has decided on a candidate's request. */
         default void voted(UUID groupId, boolean preVote, boolean granted) {}
 

@@ -1,13 +1,19 @@
 package io.mirach.cli.load;
 
+import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
+import io.mirach.cli.ByteSize;
 import io.mirach.cli.Table;
 import io.mirach.cli.TemporaryLogin;
+import io.mirach.cli.Wording;
 import io.mirach.command.ExitCode;
+import io.mirach.load.ExplanationView;
 import io.mirach.load.Hints;
 import io.mirach.load.TimeSpent;
 import io.mirach.load.TimeSpent.Place;
+import io.mirach.protocol.cluster.SlowRequest;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +30,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "explain",
         description = {
-            "Break down a volume's read and write latency.",
+            "Break down a volume's read and write latency, and list its recent slow requests.",
             "The command samples the nodes for a few seconds. See docs/internals/metrics.md"
                     + " for the stages of a write."
         },
@@ -47,6 +53,7 @@ public final class ExplainCommand implements Callable<Integer> {
             TimeSpent reads,
             List<RoundTrip> roundTrips,
             List<String> hints,
+            List<ExplanationView.Slow> slowRequests,
             List<NodeLoads.Missing> missing,
             List<NodeLoads.Missing> silentGateways) {}
 
@@ -101,6 +108,7 @@ public final class ExplainCommand implements Callable<Integer> {
                         reads,
                         RoundTrip.of(clients.nodes()),
                         Hints.of(volume.name(), volume.limits(), writes, look.nodes()),
+                        slowRequests(client),
                         look.missing(),
                         clients.missing());
         PrintWriter out = spec.commandLine().getOut();
@@ -111,6 +119,11 @@ public final class ExplainCommand implements Callable<Integer> {
         }
         out.flush();
         return ExitCode.OK.number();
+    }
+
+    private List<ExplanationView.Slow> slowRequests(AdminClient client) {
+        AdminCall call = AdminCall.get(Routes.path(Routes.VOLUME_EXPLAIN, name));
+        return client.calls().one(call, ExplanationView.class).slowRequests();
     }
 
     private void print(Explanation explanation, PrintWriter out) {
@@ -146,6 +159,7 @@ public final class ExplainCommand implements Callable<Integer> {
         if (!idle) {
             roundTrips(explanation.roundTrips(), out);
         }
+        printSlow(explanation.slowRequests(), out);
         if (!explanation.hints().isEmpty()) {
             out.println();
             explanation.hints().forEach(hint -> out.println("hint: " + hint));
@@ -162,6 +176,24 @@ public final class ExplainCommand implements Callable<Integer> {
             out.println(
                     "warning: " + node.node() + " " + node.problem() + ": what it does is missing");
         }
+    }
+
+    private static void printSlow(List<ExplanationView.Slow> requests, PrintWriter out) {
+        if (requests.isEmpty()) {
+            return;
+        }
+        out.println();
+        Table table = new Table("SLOW REQUEST", "ENDED", "GATEWAY", ">TOOK", "WHERE IT WAITED");
+        for (ExplanationView.Slow slow : requests) {
+            SlowRequest request = slow.request();
+            table.row(
+                    request.operation() + " of " + ByteSize.format(request.bytes()),
+                    Wording.moment(request.endedAtMs()),
+                    slow.gateway(),
+                    SlowRequest.seconds(request.tookMs()),
+                    slow.waited());
+        }
+        table.print(out, "");
     }
 
     private static void roundTrips(List<RoundTrip> trips, PrintWriter out) {

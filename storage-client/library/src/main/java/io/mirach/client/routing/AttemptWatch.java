@@ -19,16 +19,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides when an unanswered block request of one group is sent again. Once one is overdue, it asks
- * the members which of them leads. If that is another one, the attempts end at once. While their
- * own target says that it leads, they are merely queued, and a copy would only lengthen the queue.
+ * Decides when an unanswered request to one group is sent again. Once one is overdue, it asks the
+ * members which of them leads. If that is another one, the attempts end at once. While their own
+ * target says that it leads, they are merely queued, and a copy would only lengthen the queue.
  * Thread-safe; never blocks.
  */
 @NullMarked
 final class AttemptWatch {
-    private static final long OVERDUE_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long OVERDUE_NANOS = Duration.ofMillis(500).toNanos();
     private static final long ASK_EVERY_NANOS = Duration.ofMillis(100).toNanos();
-    private static final long ASK_BUSY_EVERY_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long ASK_BUSY_EVERY_NANOS = Duration.ofMillis(250).toNanos();
     private static final long CONFIRMED_NANOS = Duration.ofSeconds(3).toNanos();
 
     /** The group, as its router knows it. */
@@ -51,12 +51,18 @@ final class AttemptWatch {
     static final class Attempt {
         private final Target target;
         private final long begunNanos;
-        private final long sentNanos = Scheduler.nanoTime();
+        final long sentNanos = Scheduler.nanoTime();
+        private final long timeoutNanos;
         private final CompletableFuture<ByteBuf> reply;
         private Attempt older = this;
         private Attempt newer = this;
 
-        private Attempt(Target target, long begunNanos, CompletableFuture<ByteBuf> reply) {
+        private Attempt(
+                Target target,
+                long begunNanos,
+                long timeoutNanos,
+                CompletableFuture<ByteBuf> reply) {
+            this.timeoutNanos = timeoutNanos;
             this.target = target;
             this.begunNanos = begunNanos;
             this.reply = reply;
@@ -67,7 +73,6 @@ final class AttemptWatch {
 
     private final Members members;
     private final ScheduledExecutorService timer;
-    private final long timeoutNanos;
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
     private volatile Optional<Claim> claim = Optional.empty();
     // When a refusal last led to a question.
@@ -75,24 +80,23 @@ final class AttemptWatch {
 
     // Guarded by this. The head of the ring is no attempt.
     private final Attempt head =
-            new Attempt(new Target(new UUID(0, 0), ""), 0, new CompletableFuture<>());
+            new Attempt(new Target(new UUID(0, 0), ""), 0, 0, new CompletableFuture<>());
     private boolean watching;
 
-    /**
-     * @param timeout of an attempt whose target does not say that it leads
-     */
-    AttemptWatch(Members members, ScheduledExecutorService timer, Duration timeout) {
+    AttemptWatch(Members members, ScheduledExecutorService timer) {
         this.members = members;
         this.timer = timer;
-        this.timeoutNanos = timeout.toNanos();
     }
 
     /**
-     * @param begunNanos of the request's first attempt
-     * @param reply is failed with TIMEOUT if the request should be sent again
+     * Watches an attempt until {@link #ended}. Its reply may be failed with TIMEOUT here.
+     *
+     * @param begunNanos of its request's first attempt
+     * @param timeout holds while its target does not say that it leads
      */
-    Attempt sent(Target target, long begunNanos, CompletableFuture<ByteBuf> reply) {
-        Attempt attempt = new Attempt(target, begunNanos, reply);
+    Attempt sent(
+            Target target, long begunNanos, Duration timeout, CompletableFuture<ByteBuf> reply) {
+        Attempt attempt = new Attempt(target, begunNanos, timeout.toNanos(), reply);
         boolean begins;
         synchronized (this) {
             attempt.older = head.older;
@@ -103,7 +107,7 @@ final class AttemptWatch {
             watching = true;
         }
         if (begins) {
-            lookAfter(patienceNanos());
+            lookAfter(patienceNanos(attempt));
         }
         return attempt;
     }
@@ -136,8 +140,8 @@ final class AttemptWatch {
                         .orElse(0));
     }
 
-    private long patienceNanos() {
-        return Math.min(OVERDUE_NANOS, timeoutNanos);
+    private static long patienceNanos(Attempt attempt) {
+        return Math.min(OVERDUE_NANOS, attempt.timeoutNanos);
     }
 
     private void lookAfter(long nanos) {
@@ -155,7 +159,7 @@ final class AttemptWatch {
             }
         }
         long now = Scheduler.nanoTime();
-        long leftNanos = oldest.sentNanos + patienceNanos() - now;
+        long leftNanos = oldest.sentNanos + patienceNanos(oldest) - now;
         if (leftNanos > 0) {
             lookAfter(leftNanos);
             return;
@@ -166,7 +170,7 @@ final class AttemptWatch {
         }
         members.targets().forEach(target -> ask(target.address()));
         end(
-                each -> now - each.sentNanos >= timeoutNanos && !claims(each.target, now),
+                each -> now - each.sentNanos >= each.timeoutNanos && !claims(each.target, now),
                 "no answer, nor a sign that it leads");
         lookAfter(queued ? ASK_BUSY_EVERY_NANOS : ASK_EVERY_NANOS);
     }

@@ -6,8 +6,8 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaSet;
-import io.mirach.model.StorageNode;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.SlowRequest;
 import io.mirach.protocol.cluster.Stalls;
 import io.mirach.protocol.data.Permit;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -64,14 +64,8 @@ public final class ClusterRouting {
         this.config = config;
         this.jitter = jitter;
         this.distances = new NodeDistances(connections::request);
-        this.stalls =
-                new StallWatch(
-                        () ->
-                                image.get().nodes().values().stream()
-                                        .map(StorageNode::nativeAddress)
-                                        .toList(),
-                        connections::request,
-                        timer);
+        this.stalls = new StallWatch(image, connections::request, timer);
+        connections.onSilence(stalls::silent);
         this.meta =
                 router(
                         new LeaderRouter.Group(
@@ -121,6 +115,11 @@ public final class ClusterRouting {
         Map<PlacementGroupId, Duration> waits = new HashMap<>();
         placementGroups.forEach((id, router) -> waits.put(id, router.longestWait()));
         return stalls.look(gateway, waits);
+    }
+
+    /** A gateway logs it, and tells of it with its {@link #stalls}. */
+    public void wasSlow(String volume, SlowRequest request) {
+        stalls.slow(volume, request);
     }
 
     private LeaderRouter newRouter(PlacementGroupId id) {

@@ -54,9 +54,8 @@ public final class LeaderRouter {
     private static final int EAGER_BACKOFF_ROUND = 4;
 
     private static final Set<Opcode> QUEUED = EnumSet.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO);
-    private static final Set<Opcode> WATCHED =
-            EnumSet.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO, Opcode.BLOCK_STATUS);
-
+    // Of the backlogs that share a window; the last one has all that are larger.
+    private static final long[] BACKLOG_BYTES = {64 << 10, 512 << 10, 4 << 20};
     // Even a leader that answers questions may have lost a request in a disk.
     private static final int QUEUED_PATIENCE = 6;
 
@@ -85,13 +84,14 @@ public final class LeaderRouter {
     private final Duration queuedTimeout;
     private final DoubleSupplier jitter;
     private final Consumer<String> doubted;
-    // Of a placement group.
-    private final Optional<AttemptWatch> watch;
+    private final AttemptWatch watch;
 
     // A call that hangs is here, or on its way, or parked behind one that is.
     private final Set<RoutedCall> repeated = ConcurrentHashMap.newKeySet();
-    // By opcode, since reads and discards go on while writes wait for space.
-    private final Map<Opcode, CongestionWindow> windows = new ConcurrentHashMap<>();
+    // By opcode, since reads and discards go on while writes wait for space. And by backlog, so
+    // that
+    // a quiet volume does not wait behind the queue of a busy one.
+    private final Map<Integer, CongestionWindow> windows = new ConcurrentHashMap<>();
     private volatile boolean timerEnded;
 
     // Guarded by lock.
@@ -120,15 +120,12 @@ public final class LeaderRouter {
         this.queuedTimeout = config.attemptTimeout().multipliedBy(QUEUED_PATIENCE);
         this.jitter = jitter;
         this.doubted = doubted;
-        this.watch = group.id().map(this::newWatch);
-    }
-
-    private AttemptWatch newWatch(PlacementGroupId id) {
         Duration timeout = config.attemptTimeout();
-        return new AttemptWatch(
-                new WatchedMembers(id, addresses, connections, timeout, this::ledBy, doubted),
-                timer,
-                timeout);
+        this.watch =
+                new AttemptWatch(
+                        new WatchedMembers(
+                                group.id(), addresses, connections, timeout, this::ledBy, doubted),
+                        timer);
     }
 
     private void ledBy(UUID dataDir) {
@@ -150,7 +147,7 @@ public final class LeaderRouter {
         if (call.hasDeadline || !QUEUED.contains(request.opcode())) {
             route(call);
         } else {
-            CongestionWindow window = windows.computeIfAbsent(request.opcode(), this::newWindow);
+            CongestionWindow window = windows.computeIfAbsent(windowOf(request), this::newWindow);
             call.ticket =
                     Optional.of(
                             window
@@ -160,12 +157,21 @@ public final class LeaderRouter {
         return call.result;
     }
 
-    private CongestionWindow newWindow(Opcode opcode) {
+    private static int windowOf(RoutedRequest request) {
+        long backlog = request.backlogBytes();
+        int size = 0;
+        while (size < BACKLOG_BYTES.length && backlog > BACKLOG_BYTES[size]) {
+            size++;
+        }
+        return request.opcode().number() * (BACKLOG_BYTES.length + 1) + size;
+    }
+
+    private CongestionWindow newWindow(int key) {
         return new CongestionWindow(
                 rounds ->
                         after(
                                 config.backoffNanos(rounds, jitter.getAsDouble()),
-                                windows.get(opcode)::resume));
+                                windows.get(key)::resume));
     }
 
     /** The data dir that is believed to lead. */
@@ -181,11 +187,7 @@ public final class LeaderRouter {
         return Duration.ofNanos(
                 repeated.stream()
                         .mapToLong(call -> now - call.begunNanos)
-                        .reduce(
-                                watch.map(AttemptWatch::longestWait)
-                                        .orElse(Duration.ZERO)
-                                        .toNanos(),
-                                Math::max));
+                        .reduce(watch.longestWait().toNanos(), Math::max));
     }
 
     private void repeats(RoutedCall call) {
@@ -260,9 +262,10 @@ public final class LeaderRouter {
             fail(call, e);
             return;
         }
-        boolean watched = watch.isPresent() && WATCHED.contains(request.opcode());
-        Duration timeout =
-                watched ? queuedTimeout : request.attemptTimeout(config.attemptTimeout());
+        Duration patience = request.attemptTimeout(config.attemptTimeout());
+        boolean forBlocks =
+                QUEUED.contains(request.opcode()) || request.opcode() == Opcode.BLOCK_STATUS;
+        Duration timeout = forBlocks ? queuedTimeout : patience;
         if (call.hasDeadline) {
             timeout = Duration.ofNanos(Math.min(timeout.toNanos(), Math.max(1, call.leftNanos())));
         }
@@ -280,13 +283,11 @@ public final class LeaderRouter {
         CompletableFuture<ByteBuf> sent =
                 connections.request(
                         target.address(), request.opcode(), body, timeout, request::abandoned);
-        AttemptWatch.Attempt onItsWay =
-                watched ? watch.get().sent(target, call.begunNanos, sent) : null;
+        AttemptWatch.Attempt onItsWay = watch.sent(target, call.begunNanos, patience, sent);
         sent.whenComplete(
                 (reply, failure) -> {
-                    if (onItsWay != null) {
-                        watch.get().ended(onItsWay);
-                    }
+                    watch.ended(onItsWay);
+                    request.tried(target.address(), onItsWay.sentNanos, failure);
                     answered(call, target, reply, failure);
                 });
     }
@@ -294,7 +295,7 @@ public final class LeaderRouter {
     private void answered(RoutedCall call, Target target, ByteBuf reply, Throwable failure) {
         call.attemptEdges.incrementAndGet();
         if (failure instanceof MirachException e && e.code() == ErrorCode.BACK_PRESSURED) {
-            watch.ifPresent(attempts -> attempts.refused(call.begunNanos));
+            watch.refused(call.begunNanos);
             if (call.ticket.isPresent()) {
                 found(call, target);
                 repeats(call);

@@ -5,6 +5,7 @@ import io.mirach.protocol.Opcode;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** A request to the leader of a group, whoever that is. Called on any thread. */
 public interface RoutedRequest {
@@ -26,6 +27,14 @@ public interface RoutedRequest {
      */
     default Duration attemptTimeout(Duration usual) {
         return usual;
+    }
+
+    /** An attempt has ended. */
+    default void tried(String address, long sentNanos, @Nullable Throwable failure) {}
+
+    /** What its volume has on its way. Under back pressure, it queues only with the likes of it. */
+    default long backlogBytes() {
+        return 0;
     }
 
     /** Asked until each attempt is sent: why it is pointless to go on, if it is. */

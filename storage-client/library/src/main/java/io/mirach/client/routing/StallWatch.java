@@ -1,12 +1,14 @@
 package io.mirach.client.routing;
 
 import io.mirach.client.transport.NodeRequests;
+import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Complaint;
+import io.mirach.protocol.cluster.SlowRequest;
 import io.mirach.protocol.cluster.Stalls;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
@@ -26,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds a gateway's requests that are stuck, and the nodes that it cannot reach. It probes such a
- * node until it answers, and complains of it to another one, so that leadership moves. Thread-safe;
- * never blocks.
+ * Finds a gateway's requests that are slow or stuck, and the nodes that it cannot reach. It probes
+ * such a node until it answers, and complains of it to another one, so that leadership moves.
+ * Thread-safe; never blocks.
  */
 @NullMarked
 final class StallWatch {
@@ -39,12 +41,13 @@ final class StallWatch {
     // More than a jumbo frame.
     private static final int PROBE_BYTES = 10_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final long PROBE_EVERY_MS = 1_000;
+    private static final long PROBE_EVERY_MS = 500;
     // A node may be down for days, and all gateways then complain of it.
     private static final long OLD_AFTER_MS = 15_000;
     private static final long OLD_PROBE_EVERY_MS = 5_000;
 
-    private final Supplier<List<String>> addresses;
+    private final Supplier<ClusterImage> image;
+    private final SlowRequests slow;
     private final NodeRequests connections;
     private final ScheduledExecutorService timer;
     private final Set<String> probed = ConcurrentHashMap.newKeySet();
@@ -52,14 +55,12 @@ final class StallWatch {
     private volatile Optional<String> gateway = Optional.empty();
     private volatile boolean wasStuck;
 
-    /**
-     * @param addresses the native ones of all nodes
-     */
     StallWatch(
-            Supplier<List<String>> addresses,
+            Supplier<ClusterImage> image,
             NodeRequests connections,
             ScheduledExecutorService timer) {
-        this.addresses = addresses;
+        this.image = image;
+        this.slow = new SlowRequests(timer);
         this.connections = connections;
         this.timer = timer;
     }
@@ -84,9 +85,10 @@ final class StallWatch {
             LOG.info("no request is stuck any longer");
         }
         wasStuck = !stuck.isEmpty();
-        return stuck.isEmpty() && unreachable.isEmpty()
+        List<SlowRequest> recent = slow.recent();
+        return stuck.isEmpty() && unreachable.isEmpty() && recent.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Stalls(stuck, accused()));
+                : Optional.of(new Stalls(stuck, accused(), recent));
     }
 
     private List<String> accused() {
@@ -100,8 +102,23 @@ final class StallWatch {
         }
     }
 
+    /** A connection to a native address has brought nothing for {@link Complaint#AFTER_MS}. */
+    void silent(String address) {
+        if (gateway.isPresent()) {
+            accuse(address);
+            doubt(address);
+        }
+    }
+
+    void slow(String volume, SlowRequest request) {
+        if (gateway.isPresent()) {
+            slow.add(volume, request);
+        }
+    }
+
     private void probe(String address, long sinceNanos) {
-        if (!addresses.get().contains(address)) {
+        if (image.get().nodes().values().stream()
+                .noneMatch(node -> node.nativeAddress().equals(address))) {
             end(address);
             return;
         }
@@ -135,10 +152,7 @@ final class StallWatch {
     private void failed(String address, long sinceNanos) {
         long forMs = TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime() - sinceNanos);
         if (forMs >= Complaint.AFTER_MS) {
-            if (unreachable.add(address)) {
-                LOG.warn("no data has got through to node {} for {} s", address, forMs / 1000);
-            }
-            complain();
+            accuse(address);
         }
         Scheduler.scheduleUnlessStopped(
                 timer,
@@ -148,11 +162,17 @@ final class StallWatch {
     }
 
     /**
-     * Not to the meta leader alone, which may be the node in question. The next probe repeats it.
+     * Tells a member of the meta group, which knows this gateway's volumes. The leader may be the
+     * node in question. The next probe repeats it.
      */
-    private void complain() {
+    private void accuse(String address) {
+        if (unreachable.add(address)) {
+            LOG.warn("no data gets through to node {}", address);
+        }
         List<String> others =
-                addresses.get().stream().filter(each -> !probed.contains(each)).toList();
+                image.get().metaAddresses().stream()
+                        .filter(each -> !unreachable.contains(each))
+                        .toList();
         if (!others.isEmpty()) {
             connections
                     .request(

@@ -5,17 +5,23 @@ import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.data.LeadsCodec;
+import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
-/** What an {@link AttemptWatch} needs of a placement group's router. */
+/**
+ * What an {@link AttemptWatch} needs of a group's router.
+ *
+ * @param id empty for the meta group
+ */
 @NullMarked
 record WatchedMembers(
-        PlacementGroupId id,
+        Optional<PlacementGroupId> id,
         GroupAddresses addresses,
         NodeConnections connections,
         Duration timeout,
@@ -30,8 +36,13 @@ record WatchedMembers(
 
     @Override
     public CompletableFuture<UUID> askWhetherLeads(String address) {
+        Opcode opcode = id.isPresent() ? Opcode.LEADS : Opcode.LEADS_META;
         return connections
-                .request(address, Opcode.LEADS, LeadsCodec.encode(id), timeout)
+                .request(
+                        address,
+                        opcode,
+                        id.map(LeadsCodec::encode).orElse(Unpooled.EMPTY_BUFFER),
+                        timeout)
                 .thenApply(LeadsCodec::decodeDataDir);
     }
 

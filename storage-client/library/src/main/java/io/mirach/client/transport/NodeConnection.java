@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
 final class NodeConnection {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnection.class);
     private static final long TICK_MS = 100;
-    private static final int POLL_PATIENCE = 3;
+
     private static final long HELLO_ID = 0;
     private static final long PING_ID = 1;
     private static final long TIMED_PING_ID = 2;
@@ -62,6 +62,7 @@ final class NodeConnection {
     private final Supplier<Optional<UUID>> clusterId;
     private final EventLoop loop;
     private final RoundTripProbe probe;
+    private final Silence silence;
     private final WriteBatch<Call> outbox;
     private final AtomicInteger requestsInFlight = new AtomicInteger();
     private final AtomicLong bytesInFlight = new AtomicLong();
@@ -71,9 +72,7 @@ final class NodeConnection {
     private final CompletableFuture<String> nodeName = new CompletableFuture<>();
     private Channel channel;
     private long nextId = FIRST_ID;
-    private long lastReceivedNanos;
-    private long pingSentNanos;
-    private boolean pingOut;
+
     private boolean ticking;
     private boolean encrypts;
 
@@ -87,13 +86,15 @@ final class NodeConnection {
             Supplier<Hello> greeting,
             Supplier<Optional<UUID>> clusterId,
             EventLoop loop,
-            RoundTripProbe probe) {
+            RoundTripProbe probe,
+            Silence silence) {
         this.address = address;
         this.config = config;
         this.greeting = greeting;
         this.clusterId = clusterId;
         this.loop = loop;
         this.probe = probe;
+        this.silence = silence;
         this.outbox = new WriteBatch<>(loop, this::send, this::flush, this::refuse);
     }
 
@@ -167,7 +168,6 @@ final class NodeConnection {
 
     private void greet(Channel opened) {
         channel = opened;
-        lastReceivedNanos = System.nanoTime();
         if (closedBy != null) {
             opened.close();
             return;
@@ -263,6 +263,7 @@ final class NodeConnection {
     private void startTicking() {
         if (!ticking) {
             ticking = true;
+            silence.ended(System.nanoTime());
             loop.schedule(this::tick, TICK_MS, TimeUnit.MILLISECONDS);
         }
     }
@@ -312,19 +313,15 @@ final class NodeConnection {
         }
         if (pending.isEmpty() && unwritten.isEmpty()) {
             ticking = false;
-            pingOut = false;
             return;
         }
-        if (pingOut && lastReceivedNanos - pingSentNanos >= 0) {
-            pingOut = false;
-        }
-        if (pingOut && now - pingSentNanos > config.deadAfter().toNanos()) {
+        Silence.Verdict verdict =
+                greeted ? silence.judge(now, this::onlyPolls) : Silence.Verdict.WAIT;
+        if (verdict == Silence.Verdict.CLOSE) {
             closed(unreachable("silent for " + config.deadAfter().toMillis() + " ms"));
             return;
         }
-        if (greeted && !pingOut && isSilent(now - lastReceivedNanos)) {
-            pingOut = true;
-            pingSentNanos = now;
+        if (verdict == Silence.Verdict.PING) {
             ping(PING_ID);
         }
         loop.schedule(this::tick, TICK_MS, TimeUnit.MILLISECONDS);
@@ -351,16 +348,9 @@ final class NodeConnection {
         }
     }
 
-    /** Polls for the map are silent by design, and a member of the meta group has hundreds. */
-    private boolean isSilent(long nanos) {
-        long limit = config.pingAfter().toNanos();
-        return nanos > limit
-                && (nanos > POLL_PATIENCE * limit
-                        || pending.values().stream()
-                                .anyMatch(
-                                        call ->
-                                                call.opcode != Opcode.GET_MAP
-                                                        && call.opcode != Opcode.GET_TRUST));
+    private boolean onlyPolls() {
+        return pending.values().stream()
+                .allMatch(call -> call.opcode == Opcode.GET_MAP || call.opcode == Opcode.GET_TRUST);
     }
 
     private void ping(long id) {
@@ -463,7 +453,7 @@ final class NodeConnection {
 
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
-            lastReceivedNanos = System.nanoTime();
+            silence.ended(System.nanoTime());
         }
 
         @Override

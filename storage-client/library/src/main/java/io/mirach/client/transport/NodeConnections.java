@@ -21,6 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +51,7 @@ public class NodeConnections implements AutoCloseable {
     private final Map<String, Route> sharedRoutes = new ConcurrentHashMap<>();
     private volatile Optional<RoundTrips> roundTrips = Optional.empty();
     private volatile Map<NodeAddress, String> nodesByHostName = Map.of();
+    private volatile Consumer<String> silence = address -> {};
     private volatile boolean closed;
 
     /**
@@ -180,6 +182,14 @@ public class NodeConnections implements AutoCloseable {
         roundTrips = Optional.of(listener);
     }
 
+    /**
+     * From now on, tells the address of a connection that answers no ping, well before it is given
+     * up. The listener runs on an event loop.
+     */
+    public void onSilence(Consumer<String> listener) {
+        silence = listener;
+    }
+
     private Route route(String address, Opcode opcode) {
         boolean forBlocks =
                 opcode == Opcode.READ || opcode == Opcode.WRITE || opcode == Opcode.ZERO;
@@ -196,11 +206,11 @@ public class NodeConnections implements AutoCloseable {
         }
         NodeAddress parsed = NodeAddress.parse(route.address());
         long now = System.nanoTime();
-        return byRoute.compute(route, (key, current) -> current(parsed, route.loop(), current, now))
+        return byRoute.compute(route, (key, current) -> current(parsed, route, current, now))
                 .connection();
     }
 
-    private Entry current(NodeAddress address, EventLoop loop, Entry current, long now) {
+    private Entry current(NodeAddress address, Route route, Entry current, long now) {
         if (closed) {
             throw new MirachException(ErrorCode.SHUTTING_DOWN, "connections are closed");
         }
@@ -220,8 +230,9 @@ public class NodeConnections implements AutoCloseable {
                         config,
                         greeting,
                         clusterId,
-                        loop,
-                        new RoundTripProbe(() -> roundTrips));
+                        route.loop(),
+                        new RoundTripProbe(() -> roundTrips),
+                        new Silence(config, () -> silence.accept(route.address())));
         closeIfMisdirected(address, connection);
         open(connection, address);
         return new Entry(connection, now);

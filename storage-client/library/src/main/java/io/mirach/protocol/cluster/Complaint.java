@@ -11,10 +11,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Complaint(String gateway, List<String> unreachable) {
-    public static final long AFTER_MS = 3_000;
+    public static final long AFTER_MS = 1_500;
 
     public Complaint {
         Printable.check("a gateway's name", gateway, RegisterGateway.MAX_NAME_CHARS);
-        unreachable = new Stalls(List.of(), unreachable).unreachable();
+        unreachable = new Stalls(List.of(), unreachable, List.of()).unreachable();
     }
 }

@@ -36,12 +36,6 @@ public final class WriteGate {
         return BY_DEGREE.get((int) Math.max(0, Math.min(WAITING - 1, pressure * WAITING)));
     }
 
-    /** A gate that admits about so many bytes a second. */
-    public static WriteGate limitedTo(long bytesPerSecond) {
-        return slowedBy(
-                (double) MIDDLE_BYTES_PER_SECOND / (bytesPerSecond + MIDDLE_BYTES_PER_SECOND));
-    }
-
     /** See {@link LeaseClaimsCodec}. */
     static WriteGate ofCode(int code) {
         return BY_DEGREE.get(-code & 0xFF);

@@ -59,9 +59,9 @@ class AttemptWatchTest implements AttemptWatch.Members {
     }
 
     private CompletableFuture<ErrorCode> sendToFirst(Duration timeout) {
-        AttemptWatch watch = new AttemptWatch(this, timer, timeout);
+        AttemptWatch watch = new AttemptWatch(this, timer);
         CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
-        AttemptWatch.Attempt attempt = watch.sent(FIRST, Scheduler.nanoTime(), reply);
+        AttemptWatch.Attempt attempt = watch.sent(FIRST, Scheduler.nanoTime(), timeout, reply);
         return reply.handle(
                 (body, failure) -> {
                     watch.ended(attempt);

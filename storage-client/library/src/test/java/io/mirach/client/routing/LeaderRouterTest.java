@@ -1,5 +1,6 @@
 package io.mirach.client.routing;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.client.transport.EventLoops;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -42,7 +44,7 @@ class LeaderRouterTest {
     private static final UUID FORMER = new UUID(0, 1);
     private static final UUID LEADER = new UUID(0, 2);
 
-    private record Request(Opcode opcode) implements RoutedRequest {
+    private record Request(Opcode opcode, long backlogBytes) implements RoutedRequest {
         @Override
         public ByteBuf encode() {
             return Unpooled.EMPTY_BUFFER;
@@ -68,7 +70,9 @@ class LeaderRouterTest {
             if (address.startsWith("leader:")) {
                 return CompletableFuture.completedFuture(LeadsCodec.encode(LEADER));
             }
-            return opcode == Opcode.LEADS ? refusal(ErrorCode.NOT_LEADER) : ofFormer.get();
+            return opcode == Opcode.LEADS || opcode == Opcode.LEADS_META
+                    ? refusal(ErrorCode.NOT_LEADER)
+                    : ofFormer.get();
         }
     }
 
@@ -84,7 +88,7 @@ class LeaderRouterTest {
                 name, dirs, name + ":2", name + ":3", "z", "", Map.of(), NodeDuty.FULL);
     }
 
-    private static ClusterImage image() {
+    static ClusterImage image() {
         ReplicaSet replicas =
                 new ReplicaSet(
                         1,
@@ -116,13 +120,17 @@ class LeaderRouterTest {
                 Optional.empty());
     }
 
-    private void awaitAnswer(Opcode opcode, Supplier<CompletableFuture<ByteBuf>> ofFormer) {
+    private ClusterRouting routing(Nodes nodes) {
         ClusterImage image = image();
+        return new ClusterRouting(() -> image, nodes, loops.next(), RoutingConfig.DEFAULT);
+    }
+
+    private void awaitAnswer(Opcode opcode, Supplier<CompletableFuture<ByteBuf>> ofFormer) {
         try (Nodes nodes = new Nodes(loops, ofFormer)) {
             CompletableFuture<ByteBuf> reply =
-                    new ClusterRouting(() -> image, nodes, loops.next(), RoutingConfig.DEFAULT)
+                    routing(nodes)
                             .placementGroup(GROUP)
-                            .call(new Request(opcode), LeaderRouter.FOREVER);
+                            .call(new Request(opcode, 0), LeaderRouter.FOREVER);
             await().until(reply::isDone);
             reply.join().release();
         }
@@ -136,5 +144,42 @@ class LeaderRouterTest {
     @Test
     void aWriteThatMeetsOnlyBackPressureGoesToTheNewLeader() {
         awaitAnswer(Opcode.WRITE, () -> refusal(ErrorCode.BACK_PRESSURED));
+    }
+
+    @Test
+    void anUnansweredOrderGoesToTheNewLeader() {
+        awaitAnswer(Opcode.GROUP_ORDER, CompletableFuture::new);
+    }
+
+    @Test
+    void anUnansweredAttachGoesToTheNewMetaLeader() {
+        try (Nodes nodes = new Nodes(loops, CompletableFuture::new)) {
+            CompletableFuture<ByteBuf> reply =
+                    routing(nodes).meta().call(new Request(Opcode.ATTACH, 0), LeaderRouter.FOREVER);
+            await().until(reply::isDone);
+            reply.join().release();
+        }
+    }
+
+    @Test
+    void aQuietVolumeDoesNotQueueBehindTheRefusedWritesOfABusyOne() {
+        Thread test = Thread.currentThread();
+        AtomicBoolean isQuiet = new AtomicBoolean();
+        // The busy volume's writes are sent again by the event loop.
+        Supplier<CompletableFuture<ByteBuf>> node =
+                () ->
+                        isQuiet.get() && Thread.currentThread().equals(test)
+                                ? CompletableFuture.completedFuture(Unpooled.EMPTY_BUFFER)
+                                : refusal(ErrorCode.BACK_PRESSURED);
+        try (Nodes nodes = new Nodes(loops, node)) {
+            LeaderRouter router = routing(nodes).placementGroup(GROUP);
+            for (int i = 0; i < 32; i++) {
+                router.call(new Request(Opcode.WRITE, 32 << 20), LeaderRouter.FOREVER);
+            }
+            isQuiet.set(true);
+
+            assertThat(router.call(new Request(Opcode.WRITE, 4096), LeaderRouter.FOREVER))
+                    .isCompleted();
+        }
     }
 }

@@ -10,8 +10,8 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
-import io.mirach.protocol.cluster.ClusterMessagesTest;
 import io.mirach.protocol.cluster.Complaint;
+import io.mirach.protocol.cluster.SlowRequest;
 import io.mirach.protocol.cluster.Stalls;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
@@ -24,16 +24,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
 class StallWatchTest {
-    private static final ClusterImage ONE = ClusterMessagesTest.image(1);
-    private static final PlacementGroupId GROUP = ONE.placementGroups().keySet().iterator().next();
-    private static final StorageNode NODE = ONE.nodes().get("node-1");
-    private static final String OTHER = "other:1";
+    private static final ClusterImage IMAGE = LeaderRouterTest.image();
+    private static final PlacementGroupId GROUP =
+            IMAGE.placementGroups().keySet().iterator().next();
+    private static final StorageNode NODE = IMAGE.nodes().get("former");
+    private static final String OTHER = IMAGE.nodes().get("leader").nativeAddress();
 
     @AutoClose("shutdownNow")
     private final ScheduledExecutorService timer = Scheduler.timer("test");
@@ -41,8 +43,7 @@ class StallWatchTest {
     private final Map<String, Complaint> complaints = new ConcurrentHashMap<>();
     private final AtomicInteger probes = new AtomicInteger();
     private volatile ErrorCode answer = ErrorCode.UNREACHABLE;
-    private final StallWatch watch =
-            new StallWatch(() -> List.of(NODE.nativeAddress(), OTHER), this::request, timer);
+    private final StallWatch watch = new StallWatch(() -> IMAGE, this::request, timer);
 
     private CompletableFuture<ByteBuf> request(
             String address, Opcode opcode, ByteBuf body, Duration timeout) {
@@ -63,7 +64,8 @@ class StallWatchTest {
     void requestsAreStuckAfterFifteenSeconds() {
         assertThat(look(14)).isEmpty();
         assertThat(look(15))
-                .contains(new Stalls(List.of(new Stalls.Stuck(GROUP, 15_000)), List.of()));
+                .contains(
+                        new Stalls(List.of(new Stalls.Stuck(GROUP, 15_000)), List.of(), List.of()));
     }
 
     @Test
@@ -75,7 +77,7 @@ class StallWatchTest {
 
         await().until(() -> !complaints.isEmpty());
         assertThat(complaints).containsExactly(Map.entry(OTHER, new Complaint("gw", node)));
-        assertThat(look(0)).contains(new Stalls(List.of(), node));
+        assertThat(look(0)).contains(new Stalls(List.of(), node, List.of()));
 
         // So it is busy, and not out of reach.
         answer = ErrorCode.TIMEOUT;
@@ -86,5 +88,44 @@ class StallWatchTest {
     void aClientThatIsNoGatewayProbesNobody() {
         watch.doubt(NODE.nativeAddress());
         assertThat(probes).hasValue(0);
+    }
+
+    @Test
+    void aSilentConnectionIsComplainedOfAtOnce() {
+        look(0);
+        watch.silent(NODE.nativeAddress());
+
+        assertThat(complaints)
+                .containsExactly(
+                        Map.entry(OTHER, new Complaint("gw", List.of(NODE.nativeAddress()))));
+    }
+
+    private static SlowRequest slow(int volume, long tookMs) {
+        return new SlowRequest(
+                volume, "write", 4096, Scheduler.wallTimeMs(), tookMs, 0, List.of(), 0);
+    }
+
+    @Test
+    void aDeepQueueCountsOnceAndHidesNoQuietVolume() {
+        look(0);
+        SlowRequest longest = slow(1, 9_000);
+        SlowRequest quiet = slow(2, 1_100);
+        watch.slow("busy", longest);
+        IntStream.range(0, 100).forEach(i -> watch.slow("busy", slow(1, 2_000)));
+        watch.slow("quiet", quiet);
+
+        await().until(() -> look(0).isPresent());
+        assertThat(look(0).orElseThrow().slow()).containsExactly(longest.among(100), quiet);
+    }
+
+    @Test
+    void onlyTheLongestOfManyVolumesAreTold() {
+        look(0);
+        IntStream.rangeClosed(1, 100).forEach(i -> watch.slow("vm", slow(i, 1_000 + i)));
+
+        await().until(() -> look(0).isPresent());
+        assertThat(look(0).orElseThrow().slow())
+                .hasSize(SlowRequests.VOLUMES_A_SECOND)
+                .allMatch(each -> each.tookMs() > 1_090);
     }
 }

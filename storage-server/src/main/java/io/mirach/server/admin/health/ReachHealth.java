@@ -81,7 +81,7 @@ record ReachHealth(NodeObservations seen, HealthReasons reasons) {
                 "NODE_UNREACHABLE",
                 "node " + node + " is up, and gateway " + gateway.name() + " gets no data to it",
                 seen.ranks().isCutFromMost(gateway.name())
-                        ? "look at the gateway's own network: it misses most nodes, so no leader moves"
+                        ? "look at the gateway's own network: it misses most nodes"
                         : "see that the gateway reaches its native-address, also with large packets (MTU)");
     }
 }

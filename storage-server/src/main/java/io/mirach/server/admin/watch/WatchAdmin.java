@@ -24,6 +24,7 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeTable;
 import io.mirach.model.trust.Permission;
+import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.health.VolumeHealth;
@@ -151,7 +152,8 @@ public record WatchAdmin(
                     writes.withoutNodes(),
                     reads.withoutNodes(),
                     Hints.aboutLimits(name, volume.limits(), nodes),
-                    List.of());
+                    List.of(),
+                    slowRequests(image, volume));
         }
         return new ExplanationView(
                 name,
@@ -161,7 +163,27 @@ public record WatchAdmin(
                 image.nodes().keySet().stream()
                         .filter(node -> !reports.containsKey(node))
                         .sorted()
-                        .toList());
+                        .toList(),
+                slowRequests(image, volume));
+    }
+
+    /** Only a gateway that has the volume is believed about it. */
+    private List<ExplanationView.Slow> slowRequests(ClusterImage image, Volume volume) {
+        NodeObservations seen = leader.reports(image).observations();
+        List<ExplanationView.Slow> found = new ArrayList<>();
+        for (String gateway : image.accessTo(volume.id()).gateways()) {
+            seen.ofGateway(gateway).flatMap(RegisterGateway::stalls).stream()
+                    .flatMap(stalls -> stalls.slow().stream())
+                    .filter(slow -> slow.volumeId() == volume.id().value())
+                    .map(slow -> seesCluster() ? slow : slow.withoutNodes())
+                    .forEach(
+                            slow ->
+                                    found.add(
+                                            new ExplanationView.Slow(
+                                                    gateway, slow, slow.whereItWaited())));
+        }
+        found.sort(Comparator.comparingLong(slow -> -slow.request().endedAtMs()));
+        return found;
     }
 
     private Optional<Volume> busiestWriter(ClusterImage image) {

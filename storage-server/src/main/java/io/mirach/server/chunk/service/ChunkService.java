@@ -52,6 +52,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -334,21 +335,33 @@ public final class ChunkService implements AutoCloseable {
                     ErrorCode.CHECKSUM_MISMATCH,
                     "a write to " + request.identity().volume() + " was damaged on its way");
         }
-        // What was on its way when room got low is little, and its outcome has to be settled.
-        Optional<MirachException> refusal = group.refusal(peerRoom, length, request.unsettled());
-        if (refusal.isPresent()) {
+        long waitNanos;
+        try {
+            // What was on its way when room got low is little, and its outcome has to be settled.
+            waitNanos = group.admit(peerRoom, request.identity(), length, request.unsettled());
+        } catch (MirachException refusal) {
             data.release();
             return group.hasLeft(request.identity())
                     ? failed(ErrorCode.WRONG_PG, "the slot is not in " + group.id())
-                    : CompletableFuture.failedFuture(refusal.get());
+                    : CompletableFuture.failedFuture(refusal);
         }
         group.dir().traffic().wrote(length);
+        return waitNanos == 0
+                ? inTurn(group, request, true)
+                : CompletableFuture.runAsync(
+                                () -> {}, Scheduler.delayed(waitNanos, TimeUnit.NANOSECONDS))
+                        .thenCompose(due -> inTurn(group, request, false));
+    }
+
+    private CompletableFuture<Void> inTurn(
+            ServedGroup group, WriteRequest request, boolean onOwnThread) {
+        ByteBuf data = request.data();
         return group.dir()
                 .writes()
                 .submit(
                         request.identity().volume(),
-                        length,
-                        here -> log(group, request, here),
+                        data.readableBytes(),
+                        here -> log(group, request, here && onOwnThread),
                         data::release);
     }
 

@@ -19,14 +19,17 @@ import org.jspecify.annotations.Nullable;
  * their disks and their replicas take writes in the order in which they come. Each volume has a
  * share of bytes that it may have under way in a data dir. While others write that stay within
  * theirs, what a volume sends beyond it waits, in order; one write may always go, however large.
- * The share is a {@link WriteShare}. Where nobody is made to wait by it, nobody is held back.
- * Thread-safe; never blocks.
+ * The share is a {@link WriteShare}. Otherwise a volume has only what is done in a moment, since a
+ * quiet one may write at any time. Thread-safe; never blocks.
  */
 final class FairWrites implements AutoCloseable {
     // How long after its last write a volume counts, and how long after going beyond its share it
     // is one that writes much.
     private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    // For which a queue may last while nobody is known to wait behind it.
+    private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    private static final long FIRST_WINDOW_BYTES = 4 << 20;
     private static final CompletableFuture<Void> AT_ONCE = CompletableFuture.completedFuture(null);
 
     /** What is to be done when its turn has come. */
@@ -40,8 +43,14 @@ final class FairWrites implements AutoCloseable {
     /** One volume's writes. Under the lock. */
     private static final class Flow {
         final ArrayDeque<Held> held = new ArrayDeque<>();
-        long bytesUnderWay;
+        volatile long bytesUnderWay;
+        // What it may have under way while no other volume waits.
+        long windowBytes = FIRST_WINDOW_BYTES;
         long latestNanos;
+        // When a write of it last came or ended.
+        long activeNanos;
+        // It has writes under way, and has stayed within its share.
+        boolean waits;
         // Between its last two writes.
         long intervalNanos;
         // When it last went beyond its share.
@@ -52,6 +61,7 @@ final class FairWrites implements AutoCloseable {
         Flow(long now) {
             beyondNanos = now - MEMORY_NANOS;
             latestNanos = beyondNanos;
+            activeNanos = beyondNanos;
         }
 
         boolean writesMuch(long now) {
@@ -69,6 +79,7 @@ final class FairWrites implements AutoCloseable {
     // The latest two that wrote and stayed within their shares.
     private @Nullable Flow modest;
     private @Nullable Flow modestBefore;
+    private int waitingFlows;
     private boolean closed;
 
     /**
@@ -133,7 +144,7 @@ final class FairWrites implements AutoCloseable {
         return flow.bytesUnderWay == 0
                 && flow.held.isEmpty()
                 && !flow.releasing
-                && now - flow.latestNanos >= MEMORY_NANOS;
+                && now - flow.activeNanos >= MEMORY_NANOS;
     }
 
     private void note(Flow flow, long bytes, long now) {
@@ -142,25 +153,40 @@ final class FairWrites implements AutoCloseable {
         if (flow.bytesUnderWay > 0 && flow.bytesUnderWay + bytes > shareBytes) {
             flow.beyondNanos = now;
         }
-        if (!flow.writesMuch(now) && flow != modest) {
+        noteActive(flow, !flow.writesMuch(now), now);
+        setWaits(flow, !flow.writesMuch(now));
+    }
+
+    private void noteActive(Flow flow, boolean isModest, long now) {
+        flow.activeNanos = now;
+        if (isModest && flow != modest) {
             modestBefore = modest;
             modest = flow;
         }
     }
 
+    private void setWaits(Flow flow, boolean waits) {
+        waitingFlows += Boolean.compare(waits, flow.waits);
+        flow.waits = waits;
+    }
+
     private boolean mayGo(Flow flow, long bytes, long now) {
+        long total = flow.bytesUnderWay + bytes;
         return flow.bytesUnderWay == 0
-                || flow.bytesUnderWay + bytes <= share.bytes()
-                || !isWaitedFor(flow == modest ? modestBefore : modest, now);
+                || total <= share.bytes()
+                || (total <= flow.windowBytes
+                        && waitingFlows == (flow.waits ? 1 : 0)
+                        && !isWaitedFor(flow == modest ? modestBefore : modest, now));
     }
 
     private static boolean isWaitedFor(@Nullable Flow other, long now) {
-        return other != null && !other.writesMuch(now) && now - other.latestNanos < MEMORY_NANOS;
+        return other != null && !other.writesMuch(now) && now - other.activeNanos < MEMORY_NANOS;
     }
 
     private CompletableFuture<Void> run(
             Flow flow, long bytes, Supplier<CompletableFuture<Void>> write) {
         long beganNanos = nanoTime.getAsLong();
+        long queuedBytes = flow.bytesUnderWay;
         CompletableFuture<Void> outcome;
         try {
             outcome = write.get();
@@ -168,19 +194,32 @@ final class FairWrites implements AutoCloseable {
             outcome = CompletableFuture.failedFuture(e);
         }
         return outcome.whenComplete(
-                (done, failure) -> ended(flow, bytes, beganNanos, failure == null));
+                (done, failure) -> ended(flow, bytes, queuedBytes, beganNanos, failure == null));
     }
 
-    private void ended(Flow flow, long bytes, long beganNanos, boolean succeeded) {
+    /** By Little's law. A quick write shows only that more would have done too. */
+    private static long window(Flow flow, long queuedBytes, long tookNanos) {
+        long fits = queuedBytes * QUEUE_NANOS / Math.max(1, tookNanos);
+        return tookNanos > QUEUE_NANOS ? fits : Math.max(flow.windowBytes, fits);
+    }
+
+    /**
+     * @param queuedBytes what its volume had under way when it began, itself included
+     */
+    private void ended(
+            Flow flow, long bytes, long queuedBytes, long beganNanos, boolean succeeded) {
         synchronized (this) {
             long now = nanoTime.getAsLong();
             if (succeeded) {
                 long delayNanos = share.took(now - beganNanos, now);
-                if (!flow.writesMuch(now)) {
+                flow.windowBytes = window(flow, queuedBytes, now - beganNanos);
+                if (flow.waits) {
                     share.delayed(delayNanos, flow.intervalNanos);
                 }
             }
             flow.bytesUnderWay -= bytes;
+            noteActive(flow, flow.waits, now);
+            setWaits(flow, flow.waits && flow.bytesUnderWay > 0);
             if (flow.releasing || flow.held.isEmpty()) {
                 return;
             }

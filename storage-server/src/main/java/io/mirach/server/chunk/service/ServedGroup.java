@@ -2,6 +2,7 @@ package io.mirach.server.chunk.service;
 
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -16,12 +17,13 @@ import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.chunk.ChunkReply;
 import io.mirach.server.chunk.ChunkStateMachine;
+import io.mirach.server.store.format.SlotState;
 import io.mirach.server.store.space.Claim;
 import io.mirach.server.store.space.FreeSpace;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,8 +38,6 @@ import org.slf4j.LoggerFactory;
 public final class ServedGroup {
     private static final Logger LOG = LoggerFactory.getLogger(ServedGroup.class);
     private static final long READ_ASIDE_SECONDS = 30;
-    // Well below the time after which a client sends a write again. Orders wait as long.
-    private static final int THROTTLED_QUEUE_SECONDS = 2;
 
     /** A backfill may slow writes, but none may wait or be refused for longer. */
     static final long LONGEST_BRAKED_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -45,6 +45,9 @@ public final class ServedGroup {
     // The pages of all moves share a disk with the guests as one further volume.
     private static final VolumeId MOVES = new VolumeId(Long.MAX_VALUE);
     private static final CompletableFuture<Void> APPLIED = CompletableFuture.completedFuture(null);
+
+    private record Brake(
+            Set<VolumeId> family, long bytesPerSecond, long sinceNanos, WritePace pace) {}
 
     private final ServedDir dir;
     private final PlacementGroupId id;
@@ -54,13 +57,11 @@ public final class ServedGroup {
     private final AtomicLong bytesInFlight = new AtomicLong();
     private final Map<LayerId, CompletableFuture<Void>> seals = new ConcurrentHashMap<>();
     private final AtomicBoolean steppingAside = new AtomicBoolean();
-    // Of the last write that was too large for the throttle. Both under this.
-    private long largeNanos = Scheduler.nanoTime();
-    private int largeBytes;
-    private volatile boolean throttled;
+    private final WritePace forSpace = new WritePace();
+    // By the roots of the families that move.
+    private final Map<VolumeId, Brake> brakes = new ConcurrentHashMap<>();
     private volatile boolean fitAsFollower;
-    private volatile WriteGate brake = WriteGate.OPEN;
-    private volatile long brakedNanos;
+
     // The first and the last of a series of refusals. A race only shifts its start.
     private volatile long firstRefusedNanos;
     private volatile long refusedNanos = Scheduler.nanoTime() - LONGEST_BRAKED_NANOS;
@@ -104,32 +105,73 @@ public final class ServedGroup {
     }
 
     /**
-     * Why so many bytes cannot be logged now. Every replica writes them, so the fullest disk
-     * counts.
+     * Admits a write, and returns for how many nanoseconds it has to wait first. Fails with
+     * NO_SPACE or BACK_PRESSURED.
      *
-     * @param essential whether they may use the reserve
+     * @param essential whether it may use the reserve
      */
-    public Optional<MirachException> refusal(PeerRoom peers, int bytes, boolean essential) {
+    long admit(PeerRoom peers, WriteIdentity write, int bytes, boolean essential) {
+        long braked = brakes.isEmpty() ? 0 : brakedNanos(write, bytes);
+        return Math.max(braked, admit(peers, write.volume(), bytes, essential));
+    }
+
+    /** The same for a page of a move. */
+    public long admitPage(PeerRoom peers, int bytes, boolean essential) {
+        return admit(peers, MOVES, bytes, essential);
+    }
+
+    /** Every replica stores the bytes, so the fullest disk counts. */
+    private long admit(PeerRoom peers, VolumeId volume, int bytes, boolean essential) {
         FreeSpace space = machine.store().freeSpace();
         WriteGate gate = space.gate().orStricter(peers.gate(machine.groupId()));
-        if (brake != WriteGate.OPEN && Scheduler.nanoTime() - brakedNanos < LONGEST_BRAKED_NANOS) {
-            gate = gate.orStricter(brake);
-        }
         if (gate.isFull() && !essential) {
-            return Optional.of(
-                    new MirachException(
-                                    ErrorCode.NO_SPACE, "the disk of a storage node is nearly full")
-                            .withRemedy(
-                                    "Delete volumes or discard blocks, or give the node a larger disk; see `mirach df`."));
+            throw new MirachException(
+                            ErrorCode.NO_SPACE, "the disk of a storage node is nearly full")
+                    .withRemedy(
+                            "Delete volumes or discard blocks, or give the node a larger disk; see `mirach df`.");
         }
+        long waitNanos =
+                gate.isSlowed()
+                        ? forSpace.turn(volume, bytes, gate.bytesPerSecond(), Scheduler.nanoTime())
+                                .orElseThrow(this::freesSpace)
+                        : 0;
         if (gate == WriteGate.WAIT
-                || !keepsPace(gate, bytes)
                 || !space.grant(essential ? Claim.ESSENTIAL : Claim.BULK, bytes)) {
-            return Optional.of(
-                    new MirachException(
-                            ErrorCode.BACK_PRESSURED, "a disk of " + id + " is freeing space"));
+            throw freesSpace();
         }
-        return Optional.empty();
+        return waitNanos;
+    }
+
+    private MirachException freesSpace() {
+        return new MirachException(
+                ErrorCode.BACK_PRESSURED, "a disk of " + id + " is freeing space");
+    }
+
+    private long brakedNanos(WriteIdentity write, int bytes) {
+        long now = Scheduler.nanoTime();
+        brakes.values().removeIf(brake -> now - brake.sinceNanos() >= LONGEST_BRAKED_NANOS);
+        for (var each : brakes.entrySet()) {
+            Brake brake = each.getValue();
+            if (brake.family().contains(write.volume()) && isLeaving(each.getKey(), write.slot())) {
+                return brake.pace()
+                        .turn(write.volume(), bytes, brake.bytesPerSecond(), now)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                ErrorCode.BACK_PRESSURED,
+                                                "a move out of " + id + " is catching up"));
+            }
+        }
+        return 0;
+    }
+
+    private boolean isLeaving(VolumeId root, Slot slot) {
+        return machine.tables()
+                .volume(root)
+                .map(state -> state.volume().slots())
+                .filter(slots -> slots.phase() == SlotState.Phase.LEAVING)
+                .filter(slots -> (slots.movingBits() >>> slot.index() & 1) != 0)
+                .isPresent();
     }
 
     /** Whether a write is for another group. Only a leader can tell. */
@@ -141,10 +183,21 @@ public final class ServedGroup {
                 && leads();
     }
 
-    /** Slows writes for a moment, so that a move can catch up; 0 does not. */
-    public void brake(long bytesPerSecond) {
-        brakedNanos = Scheduler.nanoTime();
-        brake = bytesPerSecond == 0 ? WriteGate.OPEN : WriteGate.limitedTo(bytesPerSecond);
+    /**
+     * Slows writes to a family's moving slots for a moment, so that the move can catch up; 0 does
+     * not.
+     */
+    public void brake(VolumeId root, long bytesPerSecond) {
+        brakes.compute(
+                root,
+                (same, before) ->
+                        bytesPerSecond == 0
+                                ? null
+                                : new Brake(
+                                        machine.tables().descent(root),
+                                        bytesPerSecond,
+                                        Scheduler.nanoTime(),
+                                        before == null ? new WritePace() : before.pace()));
     }
 
     /** As {@link #propose}, for a page of a move. Pages keep their order. */
@@ -166,33 +219,6 @@ public final class ServedGroup {
                                                                 each.peer().equals(voter)
                                                                         && each.matchIndex()
                                                                                 >= index));
-    }
-
-    /** Sets the log's rate by a gate. Returns false if a new write has to wait in its client. */
-    boolean keepsPace(WriteGate gate, int bytes) {
-        boolean slowed = gate.isSlowed();
-        long bytesPerSecond = gate.bytesPerSecond();
-        if (slowed || throttled) {
-            throttled = slowed;
-            log.throttle(bytesPerSecond);
-        }
-        return !slowed
-                || (bytesInFlight.get() < THROTTLED_QUEUE_SECONDS * bytesPerSecond
-                        && (bytes <= bytesPerSecond || isTurnOfLarge(bytes, bytesPerSecond)));
-    }
-
-    /**
-     * The log pauses for a second at most, so writes that take longer are spaced here. The pause
-     * follows a write: if it went before, smaller ones would take every turn.
-     */
-    private synchronized boolean isTurnOfLarge(int bytes, long bytesPerSecond) {
-        long now = Scheduler.nanoTime();
-        if (now - largeNanos < TimeUnit.SECONDS.toNanos(largeBytes) / bytesPerSecond) {
-            return false;
-        }
-        largeNanos = now;
-        largeBytes = bytes;
-        return true;
     }
 
     /** Takes ownership of a command and logs it; fails with MirachException. */

@@ -11,66 +11,54 @@ import io.mirach.server.probation.Finding;
 import io.mirach.server.probation.HeardFindings;
 import io.mirach.server.probation.ProbationReport;
 import io.mirach.server.probation.ProbationTerm;
+import io.mirach.server.probation.Rank;
 import io.mirach.server.probation.Ranks;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The ranks of all data dirs, as the meta leader knows them. It hears what probers found, and
- * itself judges disks and the complaints of gateways. Thread-safe.
+ * The ranks of all data dirs, as the meta leader knows them. It hears what probers, gateways and
+ * the nodes themselves found, and itself judges disks. Thread-safe.
  */
 public final class HeardRanks {
-    // Until then a gateway may have tried a node that had not started yet.
-    private static final long STARTED_MS = 10_000;
     private static final long COMPLAINT_LASTS_MS = 12_000;
 
-    // Until then a new leader may not have heard what its predecessor has granted.
-    private static final long GATHERS_MS = 3_000;
     // A new gateway that misses the meta leader cannot register. But names must not pile up.
     static final int UNREGISTERED_BELOW = 1_000;
-    private static final String GRANTED = "complaints";
 
-    private record Beat(long atNanos, long startedNanos) {}
-
-    private record Accused(List<String> nodes, boolean most, long atNanos) {}
+    private record Accused(List<StorageNode> nodes, int among, long atNanos) {}
 
     private final LongSupplier nanoTime;
     private final HeardFindings ofProbers = new HeardFindings();
     private final HeardFindings ofNodes = new HeardFindings();
-    private final HeardFindings granted = new HeardFindings();
+    private final HeardFindings ofHandOvers = new HeardFindings();
     private final SlowDisks disks = new SlowDisks();
-    private final Map<String, Beat> beats = new HashMap<>();
+
     private final Map<String, Accused> byGateway = new TreeMap<>();
-    private OptionalLong clearedNanos = OptionalLong.empty();
 
     HeardRanks(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
     synchronized void clear() {
-        List.of(ofProbers, ofNodes, granted).forEach(HeardFindings::clear);
+        List.of(ofProbers, ofNodes, ofHandOvers).forEach(HeardFindings::clear);
         disks.clear();
-        beats.clear();
+
         byGateway.clear();
-        clearedNanos = OptionalLong.of(nanoTime.getAsLong());
     }
 
     synchronized void heard(NodeHeartbeat heartbeat) {
         long now = nanoTime.getAsLong();
         String node = heartbeat.node().name();
         ProbationReport report = heartbeat.run().probation();
-        beats.put(node, new Beat(now, now - TimeUnit.MILLISECONDS.toNanos(report.ageMs())));
+
         ofProbers.heard(node, report.verdicts(), now);
         ofNodes.heard(node, report.own(), now);
         disks.heard(heartbeat.dirs().stream().map(dir -> speed(heartbeat, dir)).toList(), now);
@@ -90,7 +78,7 @@ public final class HeardRanks {
                         .findFirst());
     }
 
-    /** Grants it against one node at a time, so that no gateway can chase leaders around. */
+    /** For the health checks. The nodes in question hear of it directly. */
     public synchronized void heard(Complaint complaint, ClusterImage image) {
         if (complaint.unreachable().isEmpty()) {
             byGateway.remove(complaint.gateway());
@@ -102,73 +90,29 @@ public final class HeardRanks {
                 && !image.gateways().containsKey(complaint.gateway())) {
             return;
         }
-        Ranks ranks = ranks();
         List<StorageNode> nodes =
                 image.nodes().values().stream()
                         .filter(node -> complaint.unreachable().contains(node.nativeAddress()))
-                        .filter(node -> ranThroughout(node, now) && !isConvicted(node, ranks))
                         .toList();
-        boolean most = 2 * nodes.size() > image.nodes().size();
-        byGateway.put(
-                complaint.gateway(),
-                new Accused(nodes.stream().map(StorageNode::name).sorted().toList(), most, now));
-        Set<UUID> shunned =
-                ranks.byDataDir().keySet().stream()
-                        .filter(dir -> ranks.find(dir, Cause.GATEWAY_CUT).isPresent())
-                        .collect(Collectors.toSet());
-        boolean gathers = clearedNanos.stream().anyMatch(at -> ageMs(at, now) < GATHERS_MS);
-        nodes.stream()
-                .filter(node -> !most && !gathers)
-                .filter(node -> shunned.isEmpty() || dirsOf(node).anyMatch(shunned::contains))
-                .findFirst()
-                .ifPresent(node -> grant(node, image, now));
+        byGateway.put(complaint.gateway(), new Accused(nodes, image.nodes().size(), now));
     }
 
-    /** Of a node that was killed, gateways complain before it counts as down. */
-    private boolean ranThroughout(StorageNode node, long nowNanos) {
-        Beat last = beats.get(node.name());
-        return last != null
-                && ageMs(last.atNanos(), nowNanos) < Complaint.AFTER_MS * 2 / 3
-                && ageMs(last.startedNanos(), nowNanos) >= STARTED_MS;
-    }
-
-    /** Then the fault is the node's, and not that of one path to it. */
-    private static boolean isConvicted(StorageNode node, Ranks ranks) {
-        return dirsOf(node)
-                .flatMap(dir -> ranks.against(dir).stream())
-                .anyMatch(finding -> finding.cause().isSuspicion());
-    }
-
-    private void grant(StorageNode node, ClusterImage image, long nowNanos) {
-        List<String> gateways =
-                byGateway.keySet().stream()
-                        .filter(gateway -> !isCutFromMost(gateway))
-                        .filter(gateway -> unreachableFrom(gateway).contains(node.name()))
-                        .toList();
-        List<PlacementGroupId> groups =
-                gateways.stream()
-                        .flatMap(gateway -> image.access().volumesOf(gateway).stream())
-                        .flatMap(volume -> image.volumes().find(volume).stream())
-                        .flatMap(volume -> volume.slots().stream())
-                        .distinct()
-                        .sorted()
-                        .toList();
-        String evidence = "gets no data from gateway " + gateways.get(0);
-        long leftMs = ProbationTerm.FIRST.toMillis();
-        granted.heard(
-                GRANTED,
-                dirsOf(node)
-                        .map(
-                                dir ->
-                                        new Finding(
-                                                dir,
-                                                Cause.GATEWAY_CUT,
-                                                evidence,
-                                                leftMs,
-                                                COMPLAINT_LASTS_MS,
-                                                Optional.of(groups)))
-                        .toList(),
-                nowNanos);
+    /**
+     * A data dir did not take over a group, so others go first for a term.
+     *
+     * @param group empty for the meta group
+     */
+    public synchronized void failedToLead(UUID dataDir, Optional<PlacementGroupId> group) {
+        long ms = ProbationTerm.FIRST.toMillis();
+        Finding failed =
+                new Finding(
+                        dataDir,
+                        Cause.CATCHING_UP,
+                        "did not take over",
+                        ms,
+                        ms,
+                        Optional.of(group.stream().toList()));
+        ofHandOvers.heard(dataDir + " " + group, List.of(failed), nanoTime.getAsLong());
     }
 
     private static Stream<UUID> dirsOf(StorageNode node) {
@@ -186,12 +130,39 @@ public final class HeardRanks {
 
     /** The nodes that run, and that a gateway does not reach. */
     public synchronized List<String> unreachableFrom(String gateway) {
-        return complaintOf(gateway).map(Accused::nodes).orElse(List.of());
+        List<StorageNode> accused = complaintOf(gateway).map(Accused::nodes).orElse(List.of());
+        if (accused.isEmpty()) {
+            return List.of();
+        }
+        Ranks ranks = ranks();
+        return accused.stream()
+                .filter(node -> isOnlyCutOff(node, ranks))
+                .map(StorageNode::name)
+                .sorted()
+                .toList();
     }
 
-    /** Then the fault is the gateway's, and no leader moves. */
+    /**
+     * A node that tells of a complaint runs. If probers suspect it, the fault is its own, and not
+     * that of one path to it.
+     */
+    private static boolean isOnlyCutOff(StorageNode node, Ranks ranks) {
+        List<Cause> causes =
+                dirsOf(node)
+                        .flatMap(dir -> ranks.against(dir).stream())
+                        .map(Finding::cause)
+                        .toList();
+        return causes.contains(Cause.GATEWAY_CUT)
+                && causes.stream()
+                        .noneMatch(
+                                cause -> cause.rank() == Rank.UNREACHABLE || cause.isSuspicion());
+    }
+
+    /** Then the fault is the gateway's. */
     public synchronized boolean isCutFromMost(String gateway) {
-        return complaintOf(gateway).filter(Accused::most).isPresent();
+        return complaintOf(gateway)
+                .filter(last -> 2 * unreachableFrom(gateway).size() > last.among())
+                .isPresent();
     }
 
     /** Whether a gateway is heard through other nodes, at least. */
@@ -202,20 +173,14 @@ public final class HeardRanks {
     /** What this leader itself holds against a node's data dirs. */
     public synchronized List<Finding> against(StorageNode node) {
         long now = nanoTime.getAsLong();
-        return Stream.concat(
-                        dirsOf(node).flatMap(dir -> disks.against(dir, now).stream()),
-                        granted.all(now).stream()
-                                .filter(
-                                        finding ->
-                                                dirsOf(node).anyMatch(finding.dataDir()::equals)))
-                .toList();
+        return dirsOf(node).flatMap(dir -> disks.against(dir, now).stream()).toList();
     }
 
     public synchronized Ranks ranks() {
         long now = nanoTime.getAsLong();
         List<Finding> all = new ArrayList<>(ofProbers.seconded(now));
         all.addAll(disks.findings(now));
-        all.addAll(granted.all(now));
+        all.addAll(ofHandOvers.all(now));
         // With what former leaders have found.
         all.addAll(ofNodes.all(now));
         return Ranks.of(all);

@@ -353,17 +353,19 @@ public final class HostedGroups {
      * from.
      */
     private void judge(HostedDir dir, PlacementGroup group) {
-        boolean isDoubted =
-                Proofs.of(group).unproven(dir.id())
-                        || ranks.of(dir.id(), Optional.of(group.id())) != Rank.SOUND;
-        dir.host().standLast(group.raftGroupId(), isDoubted);
-        chunks.answerAsFollower(dir.id(), group.id(), !isDoubted);
+        boolean unproven = Proofs.of(group).unproven(dir.id());
+        Rank rank = ranks.of(dir.id(), Optional.of(group.id()));
+        dir.host()
+                .standLast(
+                        group.raftGroupId(),
+                        unproven ? Rank.UNREACHABLE.headStart() : rank.headStart());
+        chunks.answerAsFollower(dir.id(), group.id(), !unproven && rank == Rank.SOUND);
     }
 
     /** A data dir's replicas stand last in elections while it is on probation. */
     synchronized void rank(HostedDir dir, Ranks now) {
         ranks = now;
-        dir.host().standLast(metaGroupId, now.of(dir.id(), Optional.empty()) != Rank.SOUND);
+        dir.host().standLast(metaGroupId, now.of(dir.id(), Optional.empty()).headStart());
         map.ifPresent(
                 image -> image.placementGroups().values().forEach(group -> judge(dir, group)));
     }

@@ -203,7 +203,9 @@ class ProgressHealthTest {
 
     @Test
     void stuckRequestsAreNamedAndMoveNoLeaderThatCanBeReached() {
-        stalls = Optional.of(new Stalls(List.of(new Stalls.Stuck(PG1, 17_000)), List.of()));
+        stalls =
+                Optional.of(
+                        new Stalls(List.of(new Stalls.Stuck(PG1, 17_000)), List.of(), List.of()));
         pass(60);
 
         assertThat(status().reasons())
@@ -240,6 +242,11 @@ class ProgressHealthTest {
     @Test
     void aNodeThatAGatewayCannotReachIsNamedAndLeadsNoMetaGroup() {
         pass(1);
+        Finding cut = Finding.of(dir(1), Cause.GATEWAY_CUT, "", 30_000);
+        seen.heard(
+                TestRecords.reporting(
+                        heartbeat(1),
+                        new ProbationReport(60_000, List.of(cut), List.of(), List.of())));
         seen.ranks().heard(new Complaint("gw", List.of(node(1).nativeAddress())), IMAGE);
 
         assertThat(problems()).containsExactly("NODE_UNREACHABLE");

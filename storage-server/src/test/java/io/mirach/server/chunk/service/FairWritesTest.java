@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FairWritesTest {
@@ -115,6 +116,8 @@ class FairWritesTest {
     @Test
     void allGoOnceNobodyElseHasWrittenForASecond() {
         submit(QUIET, 10, "q");
+        end("q");
+        nowNanos = Duration.ofMillis(900).toNanos();
         for (int i = 0; i < 10; i++) {
             submit(NOISY, 100, "n" + i);
         }
@@ -192,5 +195,29 @@ class FairWritesTest {
                     .isEqualTo(ErrorCode.SHUTTING_DOWN);
         }
         assertThat(started).doesNotContain("waiting", "late");
+    }
+
+    @Test
+    void aQuietVolumeCountsWhileItWaitsAndForASecondAfterItsAnswer() {
+        submit(QUIET, 10, "q");
+        IntStream.range(0, 10).forEach(i -> submit(NOISY, 100, "n" + i));
+        nowNanos = Duration.ofSeconds(5).toNanos();
+        end("n0");
+        end("q");
+        end("n1");
+
+        assertThat(started).containsExactly("q", "n0", "n1", "n2");
+    }
+
+    @Test
+    void aVolumeThatWritesAloneQueuesOnlyWhatASlowDiskDoesInAMoment() {
+        submit(NOISY, 1 << 20, "first");
+        IntStream.range(0, 200).forEach(i -> submit(NOISY, 1 << 20, "n" + i));
+        // 20 MiB/s
+        for (int done = 0; done < 100; done++) {
+            nowNanos += Duration.ofMillis(50).toNanos();
+            underWay.get(done).complete(null);
+            assertThat(started.size() - done - 1).isBetween(2, 6);
+        }
     }
 }

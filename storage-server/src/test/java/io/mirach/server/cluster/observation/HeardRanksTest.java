@@ -57,66 +57,39 @@ class HeardRanksTest {
                 IMAGE);
     }
 
-    @Test
-    void aComplaintCountsForTheGatewaysGroupsAndTheMetaGroupForHalfAMinute() {
-        pass(1, 1, 2, 3);
-        accuse("gw", 1);
-
-        assertThat(ranks.ranks().of(dir(1), Optional.of(USED))).isEqualTo(Rank.SLOW);
-        assertThat(ranks.ranks().of(dir(1), Optional.empty())).isEqualTo(Rank.SLOW);
-        assertThat(ranks.ranks().of(dir(1), Optional.of(new PlacementGroupId(2))))
-                .isEqualTo(Rank.SOUND);
-        pass(29, 1, 2, 3);
-        assertThat(ranks.against(node(1))).hasSize(1);
-        assertThat(ranks.against(node(2))).isEmpty();
-        pass(1, 1, 2, 3);
-        assertThat(ranks.ranks().byDataDir()).isEmpty();
+    private void tellsOfComplaint(int number) {
+        beat(
+                number,
+                60_000,
+                List.of(Finding.of(dir(number), Cause.GATEWAY_CUT, "", 30_000)),
+                List.of());
     }
 
     @Test
-    void aGatewayThatAccusesNodeAfterNodeMovesTheLeadersOfOne() {
-        for (int accused = 1; accused <= 3; accused++) {
-            pass(5, 1, 2, 3);
-            accuse("gw", accused);
-        }
-        assertThat(ranks.ranks().byDataDir()).containsOnlyKeys(dir(1));
-    }
-
-    @Test
-    void whatAFormerLeaderHasGrantedStillCounts() {
-        pass(1, 2, 3);
-        beat(1, 60_000, List.of(Finding.of(dir(1), Cause.GATEWAY_CUT, "", 20_000)), List.of());
-        accuse("gw", 2);
-        assertThat(ranks.ranks().byDataDir()).containsOnlyKeys(dir(1));
-    }
-
-    @Test
-    void aNewLeaderFirstListensForWhatItsPredecessorHasGranted() {
-        ranks.clear();
-        pass(1, 2, 3);
-        accuse("gw", 2);
-        assertThat(ranks.ranks().byDataDir()).isEmpty();
-        pass(2, 1, 2, 3);
-        accuse("gw", 2);
-        assertThat(ranks.ranks().byDataDir()).containsOnlyKeys(dir(2));
-    }
-
-    @Test
-    void aGatewayThatAccusesMostNodesIsItselfAtFault() {
+    void onlyANodeThatHasHeardTheComplaintCountsAsRunning() {
         pass(1, 1, 2, 3);
         accuse("gw", 1, 2);
+        assertThat(ranks.unreachableFrom("gw")).isEmpty();
+
+        tellsOfComplaint(1);
+        assertThat(ranks.unreachableFrom("gw")).containsExactly("node-1");
+        assertThat(ranks.isCutFromMost("gw")).isFalse();
+
+        tellsOfComplaint(2);
         assertThat(ranks.isCutFromMost("gw")).isTrue();
-        assertThat(ranks.ranks().byDataDir()).isEmpty();
+        accuse("gw");
+        assertThat(ranks.unreachableFrom("gw")).isEmpty();
     }
 
     @Test
-    void aNodeThatWasKilledOrHasJustStartedIsNotCutOff() {
-        pass(1, 1, 2, 3);
-        pass(3, 2, 3);
-        accuse("gw", 1);
-        beat(1, 500, List.of(), List.of());
-        accuse("gw", 1);
-        assertThat(ranks.unreachableFrom("gw")).isEmpty();
+    void aDirThatDidNotTakeOverAGroupGoesLastThereForATerm() {
+        ranks.failedToLead(dir(1), Optional.of(USED));
+        pass(29);
+        assertThat(ranks.ranks().of(dir(1), Optional.of(USED))).isEqualTo(Rank.RETURNING);
+        assertThat(ranks.ranks().of(dir(1), Optional.of(new PlacementGroupId(2))))
+                .isEqualTo(Rank.SOUND);
+        assertThat(ranks.against(node(1))).as("it keeps what it leads").isEmpty();
+        pass(1);
         assertThat(ranks.ranks().byDataDir()).isEmpty();
     }
 
@@ -141,8 +114,8 @@ class HeardRanksTest {
         assertThat(ranks.ranks().byDataDir()).as("by one prober").isEmpty();
         beat(3, 60_000, List.of(), verdict);
         accuse("gw", 1);
-        assertThat(ranks.ranks().against(dir(1)))
-                .extracting(Finding::cause)
-                .containsExactly(Cause.SLOW_ANSWERS);
+        tellsOfComplaint(1);
+
+        assertThat(ranks.unreachableFrom("gw")).isEmpty();
     }
 }

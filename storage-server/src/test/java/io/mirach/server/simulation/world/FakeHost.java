@@ -301,8 +301,9 @@ final class FakeHost implements RaftHost {
     }
 
     @Override
-    public void standLast(UUID groupId, boolean last) {
-        Optional.ofNullable(logs.get(groupId)).ifPresent(log -> log.standsLast = last);
+    public void standLast(UUID groupId, Duration headStart) {
+        Optional.ofNullable(logs.get(groupId))
+                .ifPresent(log -> log.standsLast = !headStart.isZero());
     }
 
     @Override

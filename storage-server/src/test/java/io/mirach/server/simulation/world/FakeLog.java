@@ -503,9 +503,4 @@ final class FakeLog<R> implements ReplicatedLog<R>, CopyControl {
         // The guests never outrun a copy.
         return true;
     }
-
-    @Override
-    public void throttle(long bytesPerSecond) {
-        // The guests write less than the slowest gate admits.
-    }
 }
