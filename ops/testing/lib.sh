@@ -44,3 +44,8 @@ refused() { # PATTERN COMMAND...
     ! "${@:2}" >answer 2>&1 || fail "not refused: ${*:2}"
     grep -qE -- "$1" answer || fail "${*:2} does not say '$1': $(cat answer)"
 }
+
+# slowest_requests VOLUME-PATTERN LOG: the three longest that a gateway has explained.
+slowest_requests() {
+    sed -nE "s/^([^ ]+ [^ ]+) .* slow request: ($1: .* took ([0-9.]+) s: .*)/\\3 \\1 \\2/p" "$2" | sort -rn | sed -n '1,3s/^[^ ]* /    /p'
+}

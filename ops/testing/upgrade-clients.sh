@@ -17,9 +17,27 @@ start_load() {
         [ ! -e enough ] || break
         fio --name=load --thread --ioengine=nbd --uri="nbd+unix:///disk?socket=$dir/qemu.sock" --rw=randwrite \
             --bssplit=4k/90:128k/10 --iodepth=4 "${pace[@]}" --randrepeat=0 --randseed=$pass --verify=pattern \
-            --verify_pattern="$(printf '0x7%07x' $pass)%o" --verify_fatal=1 --output-format=json --output="pass-$pass.json"
+            --verify_pattern="$(printf '0x7%07x' $pass)%o" --verify_fatal=1 --write_lat_log="pass-$pass" --log_unix_epoch=1 \
+            --output-format=json --output="pass-$pass.json"
     done >load.log 2>&1 &
     load=$!
+}
+
+# A wait for the start of the only gateway is told apart.
+judge_load() {
+    local writes waited restart
+    writes=$(sed -sn '/^{/,$p' pass-*.json | jq -s 'map(.jobs[0].write.total_ios) | add')
+    read -r waited restart < <(awk -F '[, ]+' '
+        FILENAME == "gateway-away" { killed[NR] = $1; serves[NR] = $2; next }
+        {
+            away = 0
+            for (n in killed) away = away || ($1 >= killed[n] && $1 - $2 / 1e6 <= serves[n])
+            if ($2 > most[away]) most[away] = $2
+        }
+        END { printf "%.1f %.1f\n", most[0] / 1e9, most[1] / 1e9 }' gateway-away pass-*_lat.*.log)
+    slowest_requests demo gateway.log
+    say "no error in $writes writes; the longest request took $waited s, or $restart s while the gateway was replaced"
+    ((light || ${waited%.*} < 3)) || fail "the guest has waited $waited s"
 }
 
 # write VOLUME: large, small, unaligned and zeroing writes; the same to the file that says what it must hold.

@@ -2,20 +2,23 @@
 //
 //   guests SOCKET COUNT SEED PAUSE_MS
 //
-// They fill the volumes guest-1 to guest-COUNT, print "filled", and wait for the file "go". Then they write, zero and
+// They fill the volumes guest-0 to guest-COUNT, print "filled", and wait for the file "go". Then they write, zero and
 // read at random until the file "stop" appears, and at last read everything. Any error or wrong byte gives exit code 1.
-// They print each long wait with its time of day in UTC, and at the end each volume's longest. A wait begins at submission.
+// The first is quiet: it has one request of 4 KiB under way, ten times a second.
+// They print each long wait with its time of day in UTC, and each volume's longest between "go" and "stop".
+// A wait begins at submission.
 #include <err.h>
 #include <libnbd.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { BLOCK = 4096, WORDS = BLOCK / 8, MIB_BLOCKS = 256, MAX_DEPTH = 128, LONG_S = 5 };
+enum { BLOCK = 4096, WORDS = BLOCK / 8, MIB_BLOCKS = 256, MAX_DEPTH = 128, LONG_S = 3, QUIET_PAUSE_MS = 100 };
 enum kind { READ, WRITE, ZERO };
 
 struct request {
@@ -34,6 +37,7 @@ struct guest {
     uint64_t *stamps; // For each block, what its bytes follow from. Each write has new ones; 0 stands for zeroes.
     struct request batch[MAX_DEPTH];
     int depth, sent;
+    bool quiet;
     double longest_s;
 };
 
@@ -134,15 +138,17 @@ static void *work(void *argument) {
     whole_volume(guest, WRITE);
     pthread_barrier_wait(&filled);
     while (access("go", F_OK)) sleep(1);
+    guest->longest_s = 0;
     while (access("stop", F_OK)) {
         for (int i = 0; i < guest->depth; i++) {
             uint64_t size = draw(guest) % 100, kind = draw(guest) % 100;
-            uint64_t blocks = size < 70 ? 1 : size < 98 ? 16 : MIB_BLOCKS;
+            uint64_t blocks = guest->quiet || size < 70 ? 1 : size < 98 ? 16 : MIB_BLOCKS;
             submit(guest, kind < 60 ? WRITE : kind < 99 ? READ : ZERO, draw(guest) % (guest->blocks - blocks + 1), blocks);
         }
         complete_batch(guest);
-        usleep(pause_ms * 1000);
+        usleep((guest->quiet ? QUIET_PAUSE_MS : pause_ms) * 1000);
     }
+    printf("waited %s %.1f\n", guest->volume, guest->longest_s);
     whole_volume(guest, READ);
     checked(guest, nbd_shutdown(guest->nbd, 0));
     return NULL;
@@ -152,13 +158,14 @@ int main(int argc, char **argv) {
     int count = argc == 5 ? atoi(argv[2]) : 0;
     if (count < 1) errx(2, "usage: guests SOCKET COUNT SEED PAUSE_MS");
     pause_ms = atoi(argv[4]);
-    struct guest *guests = allocate(count, sizeof *guests);
-    pthread_barrier_init(&filled, NULL, count + 1);
-    for (int n = 1; n <= count; n++) {
-        struct guest *guest = &guests[n - 1];
+    struct guest *guests = allocate(count + 1, sizeof *guests);
+    pthread_barrier_init(&filled, NULL, count + 2);
+    for (int n = 0; n <= count; n++) {
+        struct guest *guest = &guests[n];
         snprintf(guest->volume, sizeof guest->volume, "guest-%d", n);
         guest->random = strtoull(argv[3], NULL, 10) << 32 | n;
-        guest->depth = n % 7 == 0 ? MAX_DEPTH : n % 7 * 2 - 1;
+        guest->quiet = n == 0;
+        guest->depth = guest->quiet ? 1 : n % 7 == 0 ? MAX_DEPTH : n % 7 * 2 - 1;
         guest->nbd = nbd_create();
         if (!guest->nbd) errx(2, "%s", nbd_get_error());
         checked(guest, nbd_set_export_name(guest->nbd, guest->volume));
@@ -170,10 +177,7 @@ int main(int argc, char **argv) {
     pthread_barrier_wait(&filled);
     puts("filled");
     fflush(stdout);
-    for (struct guest *guest = guests; guest < guests + count; guest++) {
-        pthread_join(guest->thread, NULL);
-        printf("waited %s %.1f\n", guest->volume, guest->longest_s);
-    }
+    for (int n = 0; n <= count; n++) pthread_join(guests[n].thread, NULL);
     printf("%llu MiB written, %llu zeroed, %llu read and verified\n",
            done_blocks[WRITE] / MIB_BLOCKS, done_blocks[ZERO] / MIB_BLOCKS, done_blocks[READ] / MIB_BLOCKS);
     return 0;

@@ -1,5 +1,7 @@
 package io.mirach.ops.chaos;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.cli.CliClock;
 import io.mirach.command.ExitCode;
 import io.mirach.ops.chaos.cluster.Cluster;
@@ -168,6 +170,12 @@ final class ChaosCommand implements Callable<Integer> {
     @Option(names = "--moves", description = "Volumes change between two pools all the time.")
     boolean moves;
 
+    @Option(
+            names = "--untimed",
+            description =
+                    "Without the quiet guest, which fails a run by waiting 3 s. For a shared machine.")
+    boolean untimed;
+
     @Option(names = "--list", description = "List workloads and faults, and end.")
     boolean list;
 
@@ -248,6 +256,8 @@ final class ChaosCommand implements Callable<Integer> {
                 closed || encrypted,
                 encrypted,
                 moves,
+                // These saturate the machine, and would move the guest's volume.
+                !untimed && !moves && fill.percent.isEmpty(),
                 fill.percent.map(this::level),
                 workload,
                 chosen,
@@ -320,21 +330,33 @@ final class ChaosCommand implements Callable<Integer> {
                         .orElse("")
                 + (closed ? " --closed" : "")
                 + (encrypted ? " --encrypted" : "")
-                + (moves ? " --moves" : "");
+                + (moves ? " --moves" : "")
+                + (untimed ? " --untimed" : "");
     }
 
     private void print(ChaosReport report, ChaosSettings settings, PrintWriter out) {
         out.println();
-        report.strikes()
-                .forEach(
-                        (name, strikes) ->
-                                out.printf(
-                                        "%-15s struck %d times, longest write: median %d ms,"
-                                                + " worst %d ms%n",
-                                        name,
-                                        strikes.count(),
-                                        strikes.medianPause().toMillis(),
-                                        strikes.longestPause().toMillis()));
+        for (boolean single : List.of(true, false)) {
+            List<Fault> struck =
+                    settings.faults().stream()
+                            .filter(
+                                    fault ->
+                                            Faults.isSingle(fault) == single
+                                                    && report.strikes().containsKey(fault.name()))
+                            .toList();
+            if (!single && !struck.isEmpty()) {
+                out.println("without a quorum or a gateway, or with several faults at once:");
+            }
+            for (Fault fault : struck) {
+                ChaosReport.Strikes its = requireNonNull(report.strikes().get(fault.name()));
+                out.printf(
+                        "%-15s struck %d times, longest write: median %d ms, worst %d ms%n",
+                        fault.name(),
+                        its.count(),
+                        its.medianPause().toMillis(),
+                        its.longestPause().toMillis());
+            }
+        }
         report.skipped().forEach((name, why) -> out.printf("%-15s skipped: %s%n", name, why));
         out.printf(
                 "%d acknowledged writes, %d reads, %d writes of unknown outcome, in %d s%n",

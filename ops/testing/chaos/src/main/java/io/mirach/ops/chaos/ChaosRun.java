@@ -17,6 +17,7 @@ import io.mirach.ops.chaos.cluster.NamespaceNetwork;
 import io.mirach.ops.chaos.cluster.Network;
 import io.mirach.ops.chaos.cluster.ShellException;
 import io.mirach.ops.chaos.fault.Fault;
+import io.mirach.ops.chaos.fault.Faults;
 import io.mirach.ops.chaos.history.History;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
 import io.mirach.ops.chaos.history.Violation;
@@ -48,6 +49,8 @@ import java.util.stream.Collectors;
  */
 final class ChaosRun {
     private static final Duration NO_FAULT_STEP = Duration.ofSeconds(2);
+
+    private record Struck(String what, Duration resumption) {}
 
     private final ChaosSettings settings;
     private final CliClock clock;
@@ -327,12 +330,11 @@ final class ChaosRun {
             scene.pause(200, 1_500);
             history.takeLongestWriteNanos();
             striking = Optional.of(fault);
-            String what = fault.strike(scene);
-            long struckNanos = clock.nanoTime();
-            scene.workload().setCalm(false);
-            scene.cluster().awaitServing();
-            scene.workload().confirmAll();
-            Duration resumption = Duration.ofNanos(clock.nanoTime() - struckNanos);
+            Struck struck =
+                    settings.timed() && Faults.isSingle(fault)
+                            ? strikeBesideGuest(fault, scene)
+                            : strike(fault, scene);
+            String what = struck.what();
             long readNanos = history.longestReadNanos();
             Duration pause = Duration.ofNanos(history.takeLongestWriteNanos());
             Duration wait = Duration.ofNanos(Math.max(readNanos, pause.toNanos()));
@@ -353,7 +355,8 @@ final class ChaosRun {
             if (found.isEmpty() && fault.mayLoseReplicas()) {
                 scene.cluster().awaitWhole();
             }
-            strikes.merge(fault.name(), new Strikes(List.of(pause), resumption), Strikes::and);
+            strikes.merge(
+                    fault.name(), new Strikes(List.of(pause), struck.resumption()), Strikes::and);
             tell(what + ", longest write " + pause.toMillis() + " ms, " + counts());
             found.addAll(history.violations());
             found.addAll(newlyLost(scene.cluster()));
@@ -363,6 +366,29 @@ final class ChaosRun {
             }
         }
         return List.of();
+    }
+
+    private Struck strike(Fault fault, Fault.Scene scene) throws InterruptedException {
+        String what = fault.strike(scene);
+        long struckNanos = clock.nanoTime();
+        scene.workload().setCalm(false);
+        scene.cluster().awaitServing();
+        scene.workload().confirmAll();
+        return new Struck(what, Duration.ofNanos(clock.nanoTime() - struckNanos));
+    }
+
+    private Struck strikeBesideGuest(Fault fault, Fault.Scene scene) throws InterruptedException {
+        try (QuietGuest guest = new QuietGuest(scene.cluster())) {
+            var attached = guest.start();
+            Struck struck = strike(fault, scene);
+            QuietGuest.Wait wait = guest.end(attached);
+            String what = struck.what() + "; " + wait;
+            if (wait.longest().compareTo(QuietGuest.LONGEST_WAIT) >= 0) {
+                // The run goes on, since no data is in doubt.
+                findings.add(new Violation(what, List.of()));
+            }
+            return new Struck(what, struck.resumption());
+        }
     }
 
     private String counts() {

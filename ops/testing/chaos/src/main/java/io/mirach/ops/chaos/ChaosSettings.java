@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param closed see {@link Cluster#startClosed}
  * @param encrypted see {@link Cluster#encryptVolumes}
  * @param moves whether volumes change their pool all the time
+ * @param timed whether a {@link QuietGuest} judges the waits of single faults
  * @param fill of the disks, beside the workload
  * @param workload see {@link Workloads}
  * @param faults that strike in turn; none is a run without faults
@@ -38,6 +39,7 @@ record ChaosSettings(
         boolean closed,
         boolean encrypted,
         boolean moves,
+        boolean timed,
         Optional<Filler.Level> fill,
         String workload,
         List<Fault> faults,

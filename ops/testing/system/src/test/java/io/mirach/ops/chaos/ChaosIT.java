@@ -157,6 +157,7 @@ class ChaosIT {
                                 "--seed=" + seed,
                                 "--seconds=0",
                                 "--faults=" + fault,
+                                "--untimed",
                                 "--keep=" + folder.resolve(fault))
                         .run(Duration.ofMinutes(10));
         assumeThat(report).as("a fault that this machine does not allow").doesNotContain("skipped");
@@ -174,6 +175,7 @@ class ChaosIT {
                         Cluster.DEFAULT_GROUPS,
                         false,
                         closed,
+                        false,
                         false,
                         false,
                         Optional.empty(),

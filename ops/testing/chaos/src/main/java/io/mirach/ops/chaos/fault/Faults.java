@@ -4,12 +4,37 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** All faults, by name. */
 public final class Faults {
+    // They take a quorum, a gateway or all room away, or break several things in one strike.
+    private static final Set<String> NOT_SINGLE =
+            Set.of(
+                    "kill-majority",
+                    "kill-all",
+                    "power-loss-all",
+                    "lose-zone",
+                    "lose-two",
+                    "kill-catch-up",
+                    "pg-recover",
+                    "cluster-recover",
+                    "full-disk",
+                    "full-disk-all",
+                    "drain",
+                    "disk-drain",
+                    "disks-in-turn",
+                    "slow-dns",
+                    "kill-gateway");
+
     private Faults() {}
+
+    /** Whether it strikes one node or disk, so that no guest should wait for long. */
+    public static boolean isSingle(Fault fault) {
+        return !NOT_SINGLE.contains(fault.name()) && !(fault instanceof BrokenPath);
+    }
 
     public static List<Fault> all() {
         return Stream.concat(passing().stream(), HalfWorkingNode.all().stream()).toList();
