@@ -212,6 +212,7 @@ final class Heartbeats {
                                 groups.confirmed(reply.mapVersion());
                             }
                             reply.levelInForce().ifPresent(groups::atLevel);
+                            reply.levelInForce().ifPresent(probation::atLevel);
                             probation.heardLeader(reply.leader(), reply.findings());
                             return reply;
                         });

@@ -4,7 +4,7 @@ package io.mirach.server.probation;
 public enum Cause {
     /** Its node serves nothing yet, since its map is from before its start. */
     STARTING(Rank.UNREACHABLE),
-    /** It lags, which may be no fault: after its start, in a hand-over, or on its disk. */
+    /** It is slow while it catches up after its start, or was too far behind to take over. */
     CATCHING_UP(Rank.RETURNING),
     /** It has been opened again and again. */
     RESTARTED(Rank.RETURNING),
@@ -16,7 +16,11 @@ public enum Cause {
     WAS_SILENT(Rank.SLOW),
     SLOW_ANSWERS(Rank.SLOW),
     SLOW_DISK(Rank.SLOW),
+    /** Its disk keeps guests waiting, and may merely be busy. From {@link #STALLED_LEVEL} on. */
+    STALLED(Rank.SLOW),
     GATEWAY_CUT(Rank.SLOW);
+
+    static final int STALLED_LEVEL = 7;
 
     private final Rank rank;
 
@@ -30,7 +34,7 @@ public enum Cause {
 
     /** Whether an operator should look. A node that starts or is down is reported otherwise. */
     public boolean warns() {
-        return rank != Rank.RETURNING && this != STARTING && this != ABSENT;
+        return rank != Rank.RETURNING && this != STARTING && this != ABSENT && this != STALLED;
     }
 
     /** Whether probes found a node that runs and serves badly. Other checks report the rest. */

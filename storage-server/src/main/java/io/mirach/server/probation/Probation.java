@@ -67,6 +67,7 @@ public final class Probation {
     // Replaced as a whole: by the thread, and once that has stopped.
     private volatile Map<UUID, ServingDir> dirs = Map.of();
     private volatile boolean awaitsMap = true;
+    private volatile int level;
     private volatile Optional<String> ownCut = Optional.empty();
 
     // Guarded by this.
@@ -103,7 +104,9 @@ public final class Probation {
     private void watchDisks() {
         Scheduler.scheduleUnlessStopped(
                 thread, this::watchDisks, WATCH_DISKS_MS, TimeUnit.MILLISECONDS);
-        if (hasServedAWhile() && dirs.values().stream().filter(ServingDir::noteStall).count() > 0) {
+        if (level >= Cause.STALLED_LEVEL
+                && hasServedAWhile()
+                && dirs.values().stream().filter(ServingDir::noteStall).count() > 0) {
             act();
         }
     }
@@ -200,6 +203,11 @@ public final class Probation {
             ownCut.ifPresent(evidence -> all.add(Finding.of(id, Cause.CUT_OFF, evidence, OWN_MS)));
         }
         return all;
+    }
+
+    /** The cluster's level in force. */
+    public void atLevel(int inForce) {
+        level = inForce;
     }
 
     /**

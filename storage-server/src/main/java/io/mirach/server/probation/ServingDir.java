@@ -32,7 +32,8 @@ final class ServingDir {
     // A write may wait for two.
     private static final Duration STALLED_SYNC = Duration.ofSeconds(1);
     // Until the meta leader has judged the disk.
-    private static final long STALLED_FOR_NANOS = Duration.ofSeconds(15).toNanos();
+    private static final Duration STALLED_TERM = Duration.ofSeconds(15);
+    private static final long STALLED_ACTIVE_MS = 2_000;
 
     final OwnDir dir;
     final RecentOffers offers = new RecentOffers();
@@ -101,16 +102,20 @@ final class ServingDir {
                 dir.pendingRead().compareTo(STALLED_READ) >= 0
                         || dir.host().syncTime().compareTo(STALLED_SYNC) >= 0;
         if (stalls) {
-            stalledUntilNanos = Scheduler.nanoTime() + STALLED_FOR_NANOS;
+            stalledUntilNanos = Scheduler.nanoTime() + STALLED_TERM.toNanos();
         }
         return stalls;
     }
 
-    /** It gives no warning, since the disk may merely be busy. */
     Optional<Finding> forStall() {
         return Optional.of(Duration.ofNanos(stalledUntilNanos - Scheduler.nanoTime()).toMillis())
                 .filter(leftMs -> leftMs > 0)
-                .map(leftMs -> Finding.of(dir.id(), Cause.CATCHING_UP, "has stalled", leftMs));
+                .map(
+                        leftMs ->
+                                Finding.of(dir.id(), Cause.STALLED, "has stalled", leftMs)
+                                        .activeFor(
+                                                STALLED_ACTIVE_MS
+                                                        - (STALLED_TERM.toMillis() - leftMs)));
     }
 
     /** Any thread. Notes whether one prober doubts it, and returns whether any does. */

@@ -45,6 +45,7 @@ class ProbationTest {
                                 () -> false),
                         (address, opcode, body, timeout) -> answer(body),
                         clock.thread());
+        probation.atLevel(Cause.STALLED_LEVEL);
         probation.start();
         clock.passMs(0);
     }
@@ -170,7 +171,14 @@ class ProbationTest {
     void aStalledSyncCostsADirItsGroupsOnlyForAMoment() {
         awaitsMap = false;
         clock.passMs(10_000);
+        dir.ofFollowers.add(Finding.of(MetaFixtures.dir(2), Cause.RESTARTED, "", 60_000));
+        dir.ofFollowers.add(Finding.of(MetaFixtures.dir(3), Cause.RESTARTED, "", 60_000));
         dir.syncTime = Duration.ofSeconds(1);
+        probation.atLevel(Cause.STALLED_LEVEL - 1);
+        clock.passMs(1_000);
+        assertThat(probation.report().own()).as("older nodes could not read it").isEmpty();
+
+        probation.atLevel(Cause.STALLED_LEVEL);
         clock.passMs(200);
         assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
 
