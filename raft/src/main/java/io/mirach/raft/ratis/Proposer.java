@@ -286,7 +286,6 @@ final class Proposer<R> {
             if (gate == Gate.OPEN && !queue.isEmpty() && mayGo()) {
                 round.goes(inFlight.isEmpty());
                 int bytes = EntryFormat.HEADER_BYTES;
-
                 for (Waiting<R> next = queue.peek(); next != null; next = queue.peek()) {
                     bytes += EntryFormat.encodedBytes(next.bytes);
                     if (bytes > limits.maxEntryBytes() && !taken.isEmpty()) {

@@ -44,7 +44,6 @@ final class GatewayExports implements ExportCatalog {
     private final GatewayMetrics metrics;
     private final Map<VolumeId, ServedVolume> served = new ConcurrentHashMap<>();
     private final SnapshotExports snapshots;
-
     private final Backlog backlog;
     private volatile boolean closing;
     private volatile Runnable orderServed = () -> {};
@@ -178,11 +177,15 @@ final class GatewayExports implements ExportCatalog {
     /**
      * Gives back what a former life of this auto-attaching gateway held when it was killed. Its
      * clients are gone with it; should one come back first, it keeps the volume attached.
+     *
+     * @param later begins that, when the clients have had time
      */
-    void releaseLeftovers() {
-        client.image().access().values().stream()
-                .flatMap(access -> access.heldBy(gateway).stream())
-                .forEach(held -> backlog.add(() -> release(held)));
+    void releaseLeftovers(Executor later) {
+        List<Attachment> left =
+                client.image().access().values().stream()
+                        .flatMap(access -> access.heldBy(gateway).stream())
+                        .toList();
+        later.execute(() -> left.forEach(held -> backlog.add(() -> release(held))));
     }
 
     private synchronized CompletableFuture<?> release(Attachment held) {

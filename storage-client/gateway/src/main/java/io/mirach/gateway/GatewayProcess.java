@@ -184,7 +184,8 @@ final class GatewayProcess implements AutoCloseable {
         client.timeRoundTrips(metrics::roundTrip);
         client.runsAt(stateDir.place(), exports::serving);
         if (config.autoAttach()) {
-            announcer.schedule(exports::releaseLeftovers, RECONNECT_SECONDS, TimeUnit.SECONDS);
+            exports.releaseLeftovers(
+                    task -> announcer.schedule(task, RECONNECT_SECONDS, TimeUnit.SECONDS));
         }
         client.tellPaths(hosts::paths);
         metrics.showPaths(hosts::all);

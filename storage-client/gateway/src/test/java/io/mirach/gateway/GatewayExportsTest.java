@@ -241,7 +241,7 @@ class GatewayExportsTest {
         cluster.leaveAttachment("alpha", "gw", Mode.READ_WRITE);
         cluster.leaveAttachment("beta", "another", Mode.READ_WRITE);
         GatewayExports exports = exports(true);
-        exports.releaseLeftovers();
+        exports.releaseLeftovers(Runnable::run);
         assertThat(cluster.events()).containsExactly("attach alpha READ_WRITE", "detach alpha");
     }
 
@@ -250,7 +250,7 @@ class GatewayExportsTest {
         cluster.leaveAttachment("alpha", "gw", Mode.READ_WRITE);
         GatewayExports exports = exports(true);
         cluster.holdAttaches();
-        exports.releaseLeftovers();
+        exports.releaseLeftovers(Runnable::run);
         SessionClient client = new SessionClient(exports);
         client.go("alpha");
         cluster.releaseAttaches();
@@ -281,7 +281,7 @@ class GatewayExportsTest {
     void aLeftoverIsResumedInTheModeThatItHad() {
         cluster.leaveAttachment("alpha", "gw", Mode.SHARED);
         GatewayExports exports = exports(true);
-        exports.releaseLeftovers();
+        exports.releaseLeftovers(Runnable::run);
         assertThat(cluster.events()).containsExactly("attach alpha SHARED", "detach alpha");
     }
 
@@ -314,7 +314,7 @@ class GatewayExportsTest {
         cluster.leaveAttachment("alpha", "gw", Mode.READ_WRITE);
         cluster.migrate("alpha", Optional.of(new Migration(1, "gw", "next", 1)));
         GatewayExports exports = exports(true);
-        exports.releaseLeftovers();
+        exports.releaseLeftovers(Runnable::run);
         SessionClient.transmitting(exports, "alpha", true).disconnect();
         assertThat(cluster.events()).containsExactly("attach alpha READ_WRITE");
 

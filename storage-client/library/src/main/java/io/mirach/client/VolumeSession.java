@@ -1,7 +1,6 @@
 package io.mirach.client;
 
 import io.mirach.client.SessionState.Operation;
-import io.mirach.client.cipher.SectorCipher;
 import io.mirach.client.routing.ExtentMapper;
 import io.mirach.client.routing.ExtentMapper.Part;
 import io.mirach.model.Block;
@@ -38,10 +37,10 @@ class VolumeSession implements VolumeIo {
     private final ExtentMapper mapper;
     private final WriteParts writes;
     private final ReadParts reads;
-
     private final ByteBufAllocator allocator;
     private final VolumeCalls calls;
     private final SessionState state;
+    private final RequestChecks checks;
     private final IoThrottle.Entrance readLimits;
     private final IoThrottle.Entrance writeLimits;
 
@@ -61,12 +60,11 @@ class VolumeSession implements VolumeIo {
         this.calls = calls;
         this.state = state;
         this.life = calls.life();
+        this.checks = new RequestChecks(life, state);
         this.mapper = new ExtentMapper(life.volume().extentBytes());
         this.writes = new WriteParts(calls, state, allocator);
         this.reads = new ReadParts(calls, state, allocator);
-
         this.allocator = allocator;
-
         this.readLimits = state.throttle.reads(calls.requester());
         this.writeLimits = state.throttle.writes(calls.requester());
     }
@@ -115,7 +113,7 @@ class VolumeSession implements VolumeIo {
     public final CompletableFuture<ByteBuf> read(long offsetBytes, int lengthBytes) {
         Operation<ByteBuf> operation = state.begin(0, false);
         Optional<MirachException> refusal =
-                refusal(offsetBytes, lengthBytes, MAX_REQUEST_BYTES, false);
+                checks.refusal(offsetBytes, lengthBytes, MAX_REQUEST_BYTES, false);
         if (refusal.isPresent() || lengthBytes == 0) {
             return operation.endAtOnce(refusal, ZeroBytes.of(0));
         }
@@ -164,8 +162,8 @@ class VolumeSession implements VolumeIo {
         ByteBuf stored;
         try {
             Optional<MirachException> refusal =
-                    refusal(offsetBytes, data.readableBytes(), MAX_REQUEST_BYTES, true)
-                            .or(() -> partialSectors(offsetBytes, data.readableBytes()));
+                    checks.refusal(offsetBytes, data.readableBytes(), MAX_REQUEST_BYTES, true)
+                            .or(() -> checks.partialSectors(offsetBytes, data.readableBytes()));
             if (refusal.isPresent()) {
                 return CompletableFuture.failedFuture(refusal.get());
             }
@@ -182,7 +180,7 @@ class VolumeSession implements VolumeIo {
         int lengthBytes = data.readableBytes();
         Operation<Void> operation = state.begin(lengthBytes, true);
         Optional<MirachException> refusal =
-                refusal(offsetBytes, lengthBytes, MAX_REQUEST_BYTES, true);
+                checks.refusal(offsetBytes, lengthBytes, MAX_REQUEST_BYTES, true);
 
         if (refusal.isPresent() || lengthBytes == 0) {
             data.release();
@@ -218,7 +216,7 @@ class VolumeSession implements VolumeIo {
     @Override
     public final CompletableFuture<Void> writeZeroes(
             long offsetBytes, long lengthBytes, boolean keepAllocated) {
-        Optional<MirachException> refusal = partialSectors(offsetBytes, lengthBytes);
+        Optional<MirachException> refusal = checks.partialSectors(offsetBytes, lengthBytes);
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(refusal.get());
         }
@@ -247,7 +245,8 @@ class VolumeSession implements VolumeIo {
     private CompletableFuture<Void> inSteps(
             long offsetBytes, long lengthBytes, Function<Zeroing, Optional<Zeroing.Step>> first) {
         Operation<Void> whole = state.begin(0, false);
-        Optional<MirachException> refusal = refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, true);
+        Optional<MirachException> refusal =
+                checks.refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, true);
         if (refusal.isPresent()) {
             return whole.endAtOnce(refusal, null);
         }
@@ -411,10 +410,10 @@ class VolumeSession implements VolumeIo {
         Operation<T> operation = state.begin(0, false);
         Optional<MirachException> refusal =
                 lengthBytes == 0 || maxRuns < 1
-                        ? refused(
+                        ? RequestChecks.refused(
                                 ErrorCode.INVALID_ARGUMENT,
                                 "status of " + lengthBytes + " bytes, at most " + maxRuns + " runs")
-                        : refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, false);
+                        : checks.refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, false);
         if (refusal.isPresent()) {
             return operation.endAtOnce(refusal, null);
         }
@@ -449,55 +448,6 @@ class VolumeSession implements VolumeIo {
     final CompletableFuture<Void> settled() {
         state.throttle.lift();
         return state.allInFlight.barrier().thenRun(state.permits::giveBack);
-    }
-
-    /** Why a request is refused at once; empty if it may go on. */
-    private Optional<MirachException> refusal(
-            long offsetBytes, long lengthBytes, long maxBytes, boolean isWrite) {
-        Optional<MirachException> over = life.refusal();
-        if (over.isPresent()) {
-            return over;
-        }
-        if (isWrite && readOnly()) {
-            return refused(ErrorCode.READ_ONLY, name() + " is read-only");
-        }
-        long sizeBytes = sizeBytes();
-        // Written so that no sum can overflow.
-        if (offsetBytes < 0 || lengthBytes < 0 || offsetBytes > sizeBytes - lengthBytes) {
-            return refused(
-                    ErrorCode.OUT_OF_RANGE,
-                    offsetBytes + " + " + lengthBytes + " bytes of a volume of " + sizeBytes);
-        }
-        if (lengthBytes > maxBytes) {
-            return refused(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "a request of " + lengthBytes + " bytes; at most " + maxBytes);
-        }
-        if (isWrite && state.abandoned.isFull()) {
-            return refused(
-                    ErrorCode.TIMEOUT,
-                    "writes that were not answered in time are still on their way, and hold "
-                            + (AbandonedWrites.MAX_BYTES >> 20)
-                            + " MiB");
-        }
-        if (state.isOverfull()) {
-            return refused(
-                    ErrorCode.BACK_PRESSURED, "too many requests to volume " + name() + " already");
-        }
-        return Optional.empty();
-    }
-
-    /** Nodes cannot patch a part of an encrypted sector. */
-    private Optional<MirachException> partialSectors(long offsetBytes, long lengthBytes) {
-        return life.cipher().isEmpty() || SectorCipher.isAligned(offsetBytes, lengthBytes)
-                ? Optional.empty()
-                : refused(
-                        ErrorCode.INVALID_ARGUMENT,
-                        name() + " is encrypted, and takes only whole sectors of 512 bytes");
-    }
-
-    private static Optional<MirachException> refused(ErrorCode code, String detail) {
-        return Optional.of(new MirachException(code, detail));
     }
 
     /**

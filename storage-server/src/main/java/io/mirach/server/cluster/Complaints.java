@@ -46,11 +46,18 @@ public record Complaints(ClusterMap map, MetaGroup meta, HeardRanks ranks, Accus
 
     private CompletableFuture<Void> passOn(
             Caller caller, Complaint complaint, Authenticator.Refusals refusals) {
-        String gateway = complaint.gateway();
-        new AttachRights(caller, Opcode.COMPLAIN, refusals).requireHolder(gateway);
+        new AttachRights(caller, Opcode.COMPLAIN, refusals).requireHolder(complaint.gateway());
+        // A gateway of release 0.6.0 also asks nodes that know no volumes.
+        if (map.isWhole()) {
+            tellAccused(complaint);
+        }
+        return meta.call(Opcode.COMPLAINT, complaint, DEADLINE).thenAccept(ByteBuf::release);
+    }
+
+    private void tellAccused(Complaint complaint) {
         ClusterImage image = map.image();
         List<PlacementGroupId> groups =
-                image.access().volumesOf(gateway).stream()
+                image.access().volumesOf(complaint.gateway()).stream()
                         .flatMap(volume -> image.volumes().find(volume).stream())
                         .flatMap(volume -> volume.slots().stream())
                         .distinct()
@@ -58,14 +65,15 @@ public record Complaints(ClusterMap map, MetaGroup meta, HeardRanks ranks, Accus
                         .toList();
         image.nodes().values().stream()
                 .filter(node -> complaint.unreachable().contains(node.nativeAddress()))
-                .forEach(node -> accused.tell(gateway, node, groups));
-        return meta.call(Opcode.COMPLAINT, complaint, DEADLINE).thenAccept(ByteBuf::release);
+                .forEach(node -> accused.tell(complaint.gateway(), node, groups));
     }
 
     private CompletableFuture<Void> hear(Complaint complaint) {
         if (!meta.leads()) {
             throw MirachException.notLeader(meta.leader());
         }
+        // The node that passed it on may not have done so.
+        tellAccused(complaint);
         ranks.heard(complaint, map.image());
         return CompletableFuture.completedFuture(null);
     }

@@ -195,10 +195,9 @@ final class MoveArrival implements MoveJob.Work {
                         : yielding.waitNanos(
                                 paced, job.group.clientBytes() + source.clientBytes(), now));
         while (true) {
+            long waitNanos;
             try {
-                long waitNanos = job.group.admitPage(peers, bytes, job.isDecided());
-                job.pause(job.isDecided() ? 0 : waitNanos);
-                return;
+                waitNanos = job.group.admitPage(peers, bytes, job.isDecided());
             } catch (MirachException refusal) {
                 if (job.isDecided()) {
                     return;
@@ -206,8 +205,11 @@ final class MoveArrival implements MoveJob.Work {
                 if (refusal.code() != ErrorCode.BACK_PRESSURED) {
                     throw refusal;
                 }
+                job.pause(REST_NANOS);
+                continue;
             }
-            job.pause(REST_NANOS);
+            job.pause(job.isDecided() ? 0 : waitNanos);
+            return;
         }
     }
 

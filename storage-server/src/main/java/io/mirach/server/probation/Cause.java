@@ -16,11 +16,9 @@ public enum Cause {
     WAS_SILENT(Rank.SLOW),
     SLOW_ANSWERS(Rank.SLOW),
     SLOW_DISK(Rank.SLOW),
-    /** Its disk keeps guests waiting, and may merely be busy. From {@link #STALLED_LEVEL} on. */
+    /** Its disk keeps guests waiting, and may merely be busy. From level 7 on. */
     STALLED(Rank.SLOW),
-    GATEWAY_CUT(Rank.SLOW);
-
-    static final int STALLED_LEVEL = 7;
+    GATEWAY_CUT(Rank.ACCUSED);
 
     private final Rank rank;
 

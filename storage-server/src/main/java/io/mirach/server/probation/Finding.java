@@ -26,6 +26,11 @@ public record Finding(
         return new Finding(dataDir, cause, evidence, leftMs, leftMs, Optional.empty());
     }
 
+    /** One that counts only for these, and for the meta group. */
+    public Finding in(List<PlacementGroupId> only) {
+        return new Finding(dataDir, cause, evidence, leftMs, activeMs, Optional.of(only));
+    }
+
     public Finding activeFor(long ms) {
         return new Finding(dataDir, cause, evidence, leftMs, ms, groups);
     }

@@ -28,6 +28,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,8 +41,8 @@ public final class Probation {
 
     // For so long others count what this node finds of itself.
     private static final long OWN_MS = 5_000;
-    // A gateway renews its complaint sooner.
-    private static final long COMPLAINT_MS = 12_000;
+    // From which all nodes know STALLED, and take a complaint from one source.
+    static final int LEVEL = 7;
     // Until then a gateway may complain of the process before this one.
     private static final long STARTED_NANOS = Duration.ofSeconds(10).toNanos();
     private static final long WATCH_DISKS_MS = 200;
@@ -67,7 +68,7 @@ public final class Probation {
     // Replaced as a whole: by the thread, and once that has stopped.
     private volatile Map<UUID, ServingDir> dirs = Map.of();
     private volatile boolean awaitsMap = true;
-    private volatile int level;
+    private volatile boolean hasOlderPeers = true;
     private volatile Optional<String> ownCut = Optional.empty();
 
     // Guarded by this.
@@ -104,7 +105,7 @@ public final class Probation {
     private void watchDisks() {
         Scheduler.scheduleUnlessStopped(
                 thread, this::watchDisks, WATCH_DISKS_MS, TimeUnit.MILLISECONDS);
-        if (level >= Cause.STALLED_LEVEL
+        if (!hasOlderPeers
                 && hasServedAWhile()
                 && dirs.values().stream().filter(ServingDir::noteStall).count() > 0) {
             act();
@@ -207,7 +208,7 @@ public final class Probation {
 
     /** The cluster's level in force. */
     public void atLevel(int inForce) {
-        level = inForce;
+        hasOlderPeers = inForce < LEVEL;
     }
 
     /**
@@ -226,24 +227,36 @@ public final class Probation {
      * @param groups of that gateway's volumes
      */
     public void passOn(String gateway, StorageNode accused, List<PlacementGroupId> groups) {
+        String evidence = "gets no data from gateway " + gateway;
+        long ms = ProbationTerm.FIRST.toMillis();
         List<Finding> findings =
                 accused.dataDirs().stream()
                         .map(
                                 dir ->
-                                        new Finding(
-                                                dir.id(),
-                                                Cause.GATEWAY_CUT,
-                                                "gets no data from gateway " + gateway,
-                                                ProbationTerm.FIRST.toMillis(),
-                                                COMPLAINT_MS,
-                                                Optional.of(groups)))
+                                        Finding.of(dir.id(), Cause.GATEWAY_CUT, evidence, ms)
+                                                .in(groups))
                         .toList();
-        for (DataDir dir : accused.dataDirs()) {
-            byte[] probe =
-                    ProbeMessages.encode(
-                            new Probe("gateway " + gateway, dir.id(), findings, false), 0);
-            anyHost().ifPresent(host -> host.exchange(dir.id(), probe));
+        // Release 0.6.0 takes it for a prober's verdict, which a second one has to confirm.
+        for (String source :
+                hasOlderPeers ? List.of("a gateway", "the same gateway") : List.of("a gateway")) {
+            for (DataDir dir : accused.dataDirs()) {
+                byte[] probe =
+                        ProbeMessages.encode(new Probe(source, dir.id(), findings, false), 0);
+                anyHost().ifPresent(host -> host.exchange(dir.id(), probe));
+            }
         }
+    }
+
+    /** One finding stands for all gateways, however many there are. */
+    private synchronized List<Finding> withEarlierGroups(List<Finding> complaint) {
+        List<PlacementGroupId> groups =
+                Stream.concat(complaint.stream(), ofGateways.all(Scheduler.nanoTime()).stream())
+                        .flatMap(finding -> finding.groups().stream())
+                        .flatMap(List::stream)
+                        .distinct()
+                        .sorted()
+                        .toList();
+        return complaint.stream().map(finding -> finding.in(groups)).toList();
     }
 
     private Optional<RaftHost> anyHost() {
@@ -289,7 +302,7 @@ public final class Probation {
         if (probe.verdicts().stream().noneMatch(finding -> finding.cause() == Cause.GATEWAY_CUT)) {
             heard(ofProbers, probe.from(), probe.verdicts());
         } else if (hasServedAWhile()) {
-            heard(ofGateways, probe.from(), probe.verdicts());
+            heard(ofGateways, "", withEarlierGroups(probe.verdicts()));
         }
         return ProbeMessages.encode(
                 new Answer(

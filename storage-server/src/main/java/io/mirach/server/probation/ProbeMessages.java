@@ -24,7 +24,7 @@ final class ProbeMessages {
     private static final int MAX_JSON_BYTES = 1 << 20;
 
     /**
-     * @param from the prober's node, or the gateway whose complaint this passes on
+     * @param from the prober's node, unless it passes on a complaint
      * @param verdicts what it holds against that data dir's node
      * @param doubts whether its last probes of that dir were slow
      */

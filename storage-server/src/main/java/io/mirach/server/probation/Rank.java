@@ -6,6 +6,8 @@ import java.time.Duration;
 public enum Rank {
     SOUND(0),
     RETURNING(500),
+    /** By a gateway's word, which must not keep leaders on a dir that has a fault of its own. */
+    ACCUSED(700),
     SLOW(900),
     UNREACHABLE(3_000);
 

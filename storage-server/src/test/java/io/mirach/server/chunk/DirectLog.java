@@ -19,7 +19,6 @@ import java.util.function.LongSupplier;
 
 /** A log without peers: what is proposed is applied, at once or when the test says so. */
 public final class DirectLog implements ReplicatedLog<ChunkReply> {
-
     volatile boolean hurried;
 
     private record Proposal(ByteBuf command, CompletableFuture<ChunkReply> reply) {}

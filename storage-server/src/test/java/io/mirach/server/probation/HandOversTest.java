@@ -248,6 +248,6 @@ class HandOversTest {
     @Test
     void aFollowerWithAFindingForSomeGroupsTakesTheOthers() {
         followersAre(complaint(2, 1), finding(3, Cause.CUT_OFF));
-        assertThat(handOver(SLOW)).isEqualTo(Map.of(2, 2, 3, 2));
+        assertThat(handOver(finding(1, Cause.GATEWAY_CUT))).isEqualTo(Map.of(2, 2, 3, 2));
     }
 }

@@ -45,7 +45,7 @@ class ProbationTest {
                                 () -> false),
                         (address, opcode, body, timeout) -> answer(body),
                         clock.thread());
-        probation.atLevel(Cause.STALLED_LEVEL);
+        probation.atLevel(Probation.LEVEL);
         probation.start();
         clock.passMs(0);
     }
@@ -64,15 +64,11 @@ class ProbationTest {
     }
 
     private void hearComplaint() {
-        hear(
-                "gateway gw",
-                new Finding(
-                        dir.id(),
-                        Cause.GATEWAY_CUT,
-                        "",
-                        30_000,
-                        12_000,
-                        Optional.of(List.of(PG1.get()))));
+        hearComplaint(List.of(PG1.get()));
+    }
+
+    private void hearComplaint(List<PlacementGroupId> groups) {
+        hear("a gateway", Finding.of(dir.id(), Cause.GATEWAY_CUT, "", 30_000).in(groups));
     }
 
     private void hear(String source, Finding finding) {
@@ -174,16 +170,40 @@ class ProbationTest {
         dir.ofFollowers.add(Finding.of(MetaFixtures.dir(2), Cause.RESTARTED, "", 60_000));
         dir.ofFollowers.add(Finding.of(MetaFixtures.dir(3), Cause.RESTARTED, "", 60_000));
         dir.syncTime = Duration.ofSeconds(1);
-        probation.atLevel(Cause.STALLED_LEVEL - 1);
+        probation.atLevel(Probation.LEVEL - 1);
         clock.passMs(1_000);
         assertThat(probation.report().own()).as("older nodes could not read it").isEmpty();
 
-        probation.atLevel(Cause.STALLED_LEVEL);
+        probation.atLevel(Probation.LEVEL);
         clock.passMs(200);
         assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
 
         dir.syncTime = Duration.ZERO;
         clock.passMs(17_000);
         assertThat(rank(PG1)).isEqualTo(Rank.SOUND);
+    }
+
+    @Test
+    void theComplaintsOfAllGatewaysMakeOneFinding() {
+        awaitsMap = false;
+        clock.passMs(10_000);
+        hearComplaint();
+        hearComplaint(List.of(new PlacementGroupId(2)));
+        hearComplaint(List.of());
+
+        assertThat(probation.report().own())
+                .map(finding -> finding.groups().orElseThrow())
+                .containsExactly(List.of(PG1.get(), new PlacementGroupId(2)));
+    }
+
+    @Test
+    void noGatewayKeepsLeadersOnAStalledDiskByAccusingTheOthers() {
+        awaitsMap = false;
+        dir.ofFollowers.add(Finding.of(MetaFixtures.dir(2), Cause.GATEWAY_CUT, "", 60_000));
+        dir.ofFollowers.add(Finding.of(MetaFixtures.dir(3), Cause.GATEWAY_CUT, "", 60_000));
+        dir.pendingRead = Duration.ofSeconds(2);
+        clock.passMs(11_000);
+
+        assertThat(dir.offers).containsOnlyKeys(META, 1, 2, 3);
     }
 }

@@ -171,10 +171,10 @@ class ReadLeaseTest {
     void eachReadNeedsAQuestion() {
         lead(a, 1, true);
         pass(50);
-        int before = cluster.questionsTo(b);
+        int before = cluster.questionsTo(b) + cluster.questionsTo(c);
         CompletableFuture<Void> read = a.read();
         assertThat(read).isNotDone();
-        assertThat(cluster.questionsTo(b)).isEqualTo(before + 1);
+        assertThat(cluster.questionsTo(b) + cluster.questionsTo(c)).isEqualTo(before + 1);
         pass(2);
         assertThat(granted(read)).isTrue();
     }

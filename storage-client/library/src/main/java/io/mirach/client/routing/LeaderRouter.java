@@ -89,8 +89,7 @@ public final class LeaderRouter {
     // A call that hangs is here, or on its way, or parked behind one that is.
     private final Set<RoutedCall> repeated = ConcurrentHashMap.newKeySet();
     // By opcode, since reads and discards go on while writes wait for space. And by backlog, so
-    // that
-    // a quiet volume does not wait behind the queue of a busy one.
+    // that a quiet volume does not wait behind the queue of a busy one.
     private final Map<Integer, CongestionWindow> windows = new ConcurrentHashMap<>();
     private volatile boolean timerEnded;
 

@@ -47,7 +47,6 @@ import org.slf4j.LoggerFactory;
 final class NodeConnection {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnection.class);
     private static final long TICK_MS = 100;
-
     private static final long HELLO_ID = 0;
     private static final long PING_ID = 1;
     private static final long TIMED_PING_ID = 2;
@@ -72,7 +71,6 @@ final class NodeConnection {
     private final CompletableFuture<String> nodeName = new CompletableFuture<>();
     private Channel channel;
     private long nextId = FIRST_ID;
-
     private boolean ticking;
     private boolean encrypts;
 

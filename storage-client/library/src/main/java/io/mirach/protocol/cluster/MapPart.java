@@ -95,7 +95,9 @@ public record MapPart(
     /** What does not fit is sent anew as a whole, so a gateway's restart should fit. */
     private static int weightOf(VolumeAccess access) {
         int users = access.attachments().size() + access.taken().size() + access.exports().size();
-        return access.hosts().isEmpty() && access.reservations().isEmpty()
+        return access.hosts().isEmpty()
+                        && access.reservations().isEmpty()
+                        && access.exports().stream().allMatch(export -> export.audience().isEmpty())
                 ? Math.min(VOLUME_WEIGHT, USER_WEIGHT * (1 + users))
                 : VOLUME_WEIGHT;
     }

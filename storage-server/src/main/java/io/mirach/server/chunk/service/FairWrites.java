@@ -43,7 +43,7 @@ final class FairWrites implements AutoCloseable {
     /** One volume's writes. Under the lock. */
     private static final class Flow {
         final ArrayDeque<Held> held = new ArrayDeque<>();
-        volatile long bytesUnderWay;
+        long bytesUnderWay;
         // What it may have under way while no other volume waits.
         long windowBytes = FIRST_WINDOW_BYTES;
         long latestNanos;
@@ -186,7 +186,7 @@ final class FairWrites implements AutoCloseable {
     private CompletableFuture<Void> run(
             Flow flow, long bytes, Supplier<CompletableFuture<Void>> write) {
         long beganNanos = nanoTime.getAsLong();
-        long queuedBytes = flow.bytesUnderWay;
+        long queuedBytes = bytesUnderWay(flow);
         CompletableFuture<Void> outcome;
         try {
             outcome = write.get();
@@ -195,6 +195,10 @@ final class FairWrites implements AutoCloseable {
         }
         return outcome.whenComplete(
                 (done, failure) -> ended(flow, bytes, queuedBytes, beganNanos, failure == null));
+    }
+
+    private synchronized long bytesUnderWay(Flow flow) {
+        return flow.bytesUnderWay;
     }
 
     /** By Little's law. A quick write shows only that more would have done too. */

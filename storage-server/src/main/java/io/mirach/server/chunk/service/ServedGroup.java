@@ -61,7 +61,6 @@ public final class ServedGroup {
     // By the roots of the families that move.
     private final Map<VolumeId, Brake> brakes = new ConcurrentHashMap<>();
     private volatile boolean fitAsFollower;
-
     // The first and the last of a series of refusals. A race only shifts its start.
     private volatile long firstRefusedNanos;
     private volatile long refusedNanos = Scheduler.nanoTime() - LONGEST_BRAKED_NANOS;

@@ -40,7 +40,6 @@ public final class HeardRanks {
     private final HeardFindings ofNodes = new HeardFindings();
     private final HeardFindings ofHandOvers = new HeardFindings();
     private final SlowDisks disks = new SlowDisks();
-
     private final Map<String, Accused> byGateway = new TreeMap<>();
 
     HeardRanks(LongSupplier nanoTime) {
@@ -50,7 +49,6 @@ public final class HeardRanks {
     synchronized void clear() {
         List.of(ofProbers, ofNodes, ofHandOvers).forEach(HeardFindings::clear);
         disks.clear();
-
         byGateway.clear();
     }
 
@@ -58,7 +56,6 @@ public final class HeardRanks {
         long now = nanoTime.getAsLong();
         String node = heartbeat.node().name();
         ProbationReport report = heartbeat.run().probation();
-
         ofProbers.heard(node, report.verdicts(), now);
         ofNodes.heard(node, report.own(), now);
         disks.heard(heartbeat.dirs().stream().map(dir -> speed(heartbeat, dir)).toList(), now);
@@ -105,13 +102,8 @@ public final class HeardRanks {
     public synchronized void failedToLead(UUID dataDir, Optional<PlacementGroupId> group) {
         long ms = ProbationTerm.FIRST.toMillis();
         Finding failed =
-                new Finding(
-                        dataDir,
-                        Cause.CATCHING_UP,
-                        "did not take over",
-                        ms,
-                        ms,
-                        Optional.of(group.stream().toList()));
+                Finding.of(dataDir, Cause.CATCHING_UP, "did not take over", ms)
+                        .in(group.stream().toList());
         ofHandOvers.heard(dataDir + " " + group, List.of(failed), nanoTime.getAsLong());
     }
 

@@ -250,7 +250,7 @@ class ProgressHealthTest {
         seen.ranks().heard(new Complaint("gw", List.of(node(1).nativeAddress())), IMAGE);
 
         assertThat(problems()).containsExactly("NODE_UNREACHABLE");
-        assertThat(sight().ranks().of(dir(1), Optional.empty())).isEqualTo(Rank.SLOW);
+        assertThat(sight().ranks().of(dir(1), Optional.empty())).isEqualTo(Rank.ACCUSED);
     }
 
     @Test
