@@ -40,7 +40,7 @@ final class ProbePath {
 
     /** How much longer its last large probes took than a small one, each at best: its bandwidth. */
     OptionalLong transferNanos(int ofLast, long nowNanos) {
-        long smallNanos = small.leastNanos(ENOUGH_SMALL, nowNanos).orElse(0);
+        long smallNanos = small.leastNanos(ENOUGH_LARGE, nowNanos).orElse(0);
         return large.leastNanos(ofLast, nowNanos).stream()
                 .map(nanos -> Math.max(0, nanos - smallNanos))
                 .findAny();

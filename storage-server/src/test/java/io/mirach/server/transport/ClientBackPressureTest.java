@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 /** A real client whose writes to one group are queued behind one that the leader has refused. */
 class ClientBackPressureTest extends ClientOnFakeCluster {
     private static final PlacementGroupId GROUP = new PlacementGroupId(1);
-    private static final int WRITES = 20;
+    // With more, the volume would count as busier, and use another queue too.
+    private static final int WRITES = 16;
 
     private record Attempt(long offsetBytes, CompletableFuture<ByteBuf> reply) {
         void refuse(ErrorCode code) {
