@@ -2,7 +2,7 @@ package io.mirach.load;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
-import io.mirach.protocol.cluster.SlowRequest;
+import io.mirach.model.SlowRequest;
 import java.util.List;
 
 /**

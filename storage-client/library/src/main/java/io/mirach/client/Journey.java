@@ -1,10 +1,10 @@
 package io.mirach.client;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.SlowRequest;
 import io.mirach.model.StorageNode;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.FutureFailure;
-import io.mirach.protocol.cluster.SlowRequest;
 import io.mirach.protocol.scheduler.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,11 +3,11 @@ package io.mirach.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.SlowRequest;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.ClusterMessagesTest;
-import io.mirach.protocol.cluster.SlowRequest;
 import io.mirach.protocol.scheduler.Scheduler;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -13,7 +13,7 @@ import io.mirach.load.ExplanationView;
 import io.mirach.load.Hints;
 import io.mirach.load.TimeSpent;
 import io.mirach.load.TimeSpent.Place;
-import io.mirach.protocol.cluster.SlowRequest;
+import io.mirach.model.SlowRequest;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;

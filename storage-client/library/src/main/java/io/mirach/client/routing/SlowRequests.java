@@ -1,6 +1,6 @@
 package io.mirach.client.routing;
 
-import io.mirach.protocol.cluster.SlowRequest;
+import io.mirach.model.SlowRequest;
 import io.mirach.protocol.scheduler.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;

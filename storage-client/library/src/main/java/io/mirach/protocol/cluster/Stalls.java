@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Printable;
+import io.mirach.model.SlowRequest;
 import java.util.List;
 
 /**

@@ -5,13 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.SlowRequest;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Complaint;
-import io.mirach.protocol.cluster.SlowRequest;
 import io.mirach.protocol.cluster.Stalls;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;

@@ -1,6 +1,5 @@
-package io.mirach.protocol.cluster;
+package io.mirach.model;
 
-import io.mirach.model.Printable;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
@@ -27,6 +26,7 @@ public record SlowRequest(
         int others) {
     public static final int MAX_VISITS = 12;
     private static final int MAX_WORD_CHARS = 40;
+    private static final int MAX_NODE_CHARS = 510;
 
     /**
      * The tries at one node that ended alike.
@@ -35,7 +35,7 @@ public record SlowRequest(
      */
     public record Visit(String node, String outcome, int tries, long ms) {
         public Visit {
-            Printable.check("a node", node, 2 * RegisterGateway.MAX_NAME_CHARS);
+            Printable.check("a node", node, MAX_NODE_CHARS);
             Printable.check("an outcome", outcome, MAX_WORD_CHARS);
         }
     }
