@@ -26,7 +26,6 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.impl.EarlyElection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -41,7 +40,6 @@ class ClosedConnectionIT {
 
     private final Map<Link, Channel> accepted = new ConcurrentHashMap<>();
     private final Set<Link> broken = ConcurrentHashMap.newKeySet();
-    private final Set<Link> silent = ConcurrentHashMap.newKeySet();
     @TempDir Path directory;
     private Duration lease = Duration.ofMillis(300);
     private TestCluster cluster;
@@ -108,29 +106,6 @@ class ClosedConnectionIT {
 
         assertThat(cluster.leader(group)).isSameAs(third);
         assertThat(third.machine(group).commands()).contains("missed");
-    }
-
-    @Test
-    void aCandidateThatWaitsForASilentLeaderStillGivesItsVote() throws Exception {
-        form(3);
-        for (Node follower : List.of(second, third)) {
-            follower.host.standLast(group, NEVER);
-            silent.add(new Link(follower.id, leader.id));
-            Optional.ofNullable(accepted.get(new Link(follower.id, leader.id)))
-                    .ifPresent(open -> open.config().setAutoRead(false));
-        }
-        cut(leader, second);
-        cluster.write(group, "missed");
-        cut(leader, third);
-        for (Node follower : List.of(second, third)) {
-            EarlyElection.forgetLeader(
-                    follower.replica(group), RaftPeerId.valueOf(leader.id.toString()));
-            follower.host.standLast(group, Duration.ZERO);
-        }
-        EarlyElection.stand(second.replica(group), () -> true);
-        EarlyElection.stand(third.replica(group), () -> true);
-
-        await().atMost(PATIENCE).until(() -> third.log(group).leads());
     }
 
     @Test
@@ -256,7 +231,6 @@ class ClosedConnectionIT {
                     public boolean admits(Channel channel, UUID peer) {
                         Link link = new Link(peer, config.peerId());
                         accepted.put(link, channel);
-                        channel.config().setAutoRead(!silent.contains(link));
                         return !broken.contains(link);
                     }
                 };

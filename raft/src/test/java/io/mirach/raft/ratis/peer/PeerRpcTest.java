@@ -53,6 +53,7 @@ class PeerRpcTest {
     @TempDir Path directory;
 
     private final List<PeerRpc> open = new ArrayList<>();
+    private final AtomicInteger looksAsCandidate = new AtomicInteger(Integer.MAX_VALUE);
     private final AtomicInteger votes = new AtomicInteger();
     private final AtomicInteger contradictions = new AtomicInteger();
     private final Map<UUID, TermHistory> histories = new ConcurrentHashMap<>();
@@ -91,6 +92,11 @@ class PeerRpcTest {
                                         directory,
                                         (what, cause) -> {},
                                         new VoteGuard.Replicas() {
+                                            @Override
+                                            public boolean isCandidate(UUID groupId) {
+                                                return looksAsCandidate.getAndDecrement() > 0;
+                                            }
+
                                             @Override
                                             public boolean mayVote(UUID groupId) {
                                                 return true;
@@ -194,6 +200,18 @@ class PeerRpcTest {
                 .isInstanceOf(IOException.class);
 
         assertThat(contradictions).hasValue(0);
+    }
+
+    @Test
+    void aFormerCandidateStopsWaitingForASilentPeer() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            PeerRpc asking = rpc(asker, LoopbackPorts.findFree(1));
+            knows(asking, answerer, silent.getLocalPort());
+            looksAsCandidate.set(1);
+
+            assertThatThrownBy(() -> asking.requestVote(vote(answerer)))
+                    .hasMessageEndingWith("is over");
+        }
     }
 
     @Test
